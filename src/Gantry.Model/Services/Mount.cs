@@ -69,4 +69,7 @@ public sealed record Mount(MountType Type, string? Source, string Target, bool R
 
     /// <summary>Whether it mounts the volume of a writable relative source.</summary>
     public bool IsProjectVolume() => this is { Type: MountType.Volume, ProjectPath: not null };
+
+    /// <summary>Returns the number of its <see cref="Delivery"/>. The files that first filled a volume have 0.</summary>
+    public int GetDeliveryNumber() => Delivery?.Number ?? 0;
 }

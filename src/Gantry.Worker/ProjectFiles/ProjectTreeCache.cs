@@ -133,7 +133,6 @@ internal sealed class ProjectTreeCache(string folder, Func<CancellationToken, Ta
         await WriteAsync(
             tree,
             draft,
-            ContentName,
             (chunk, location) =>
                 local.TryAdd(chunk, location) ? manager.ReadFrameAsync(ct) : ReadChunkAsync(local[chunk], ct),
             ct
@@ -145,21 +144,20 @@ internal sealed class ProjectTreeCache(string folder, Func<CancellationToken, Ta
     private async Task WriteAsync(
         ProjectTree tree,
         string parent,
-        string name,
         Func<string, ChunkLocation, Task<byte[]>> read,
         CancellationToken ct
     )
     {
         using var root = FolderHandle.Open(parent);
         var writer = new FolderWriter(root);
-        writer.Remove(name);
+        writer.Remove(ContentName);
         foreach (var file in tree.Files)
         {
-            var entry = ToEntry(file, name);
+            var entry = ToEntry(file);
             writer.Create(entry);
             foreach (var (index, chunk) in file.Chunks.Index())
             {
-                var content = await read(chunk, new ChunkLocation(Path.Combine(parent, name, file.Path), index));
+                var content = await read(chunk, new ChunkLocation(Path.Combine(parent, entry.Path), index));
                 if (
                     ProjectFile.ComputeDigest(content) != chunk
                     || (index < file.Chunks.Count - 1 && content.Length != ProjectFile.ChunkBytes)
@@ -171,13 +169,13 @@ internal sealed class ProjectTreeCache(string folder, Func<CancellationToken, Ta
         }
 
         foreach (var file in tree.Files.Reverse())
-            writer.SetMetadata(ToEntry(file, name));
+            writer.SetMetadata(ToEntry(file));
         await BlockingStream.RunAsync(Stream.Null, _ => root.FlushFileSystem(), ct);
     }
 
     // With a fixed time, a web server would give a changed file of the same size its old ETag.
-    private FileEntry ToEntry(ProjectFile file, string name) =>
-        FileEntry.FromProjectFile(file, Path.Combine(name, file.Path)) with
+    private FileEntry ToEntry(ProjectFile file) =>
+        FileEntry.FromProjectFile(file, Path.Combine(ContentName, file.Path)) with
         {
             ModifiedAt = new FileTime(time.GetUtcNow().ToUnixTimeSeconds(), 0),
         };

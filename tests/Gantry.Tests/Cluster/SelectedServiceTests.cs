@@ -36,6 +36,22 @@ public sealed class SelectedServiceTests
     }
 
     [Fact]
+    public async Task A_service_that_restarts_for_a_shared_mount_is_named()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        cluster.WriteFile("app/code", "1");
+        await cluster.DeployAsync(
+            "shop",
+            "{name: shop, x-gantry: {files: {config: [./app]}}, services: {web: &app {image: 'sim:runs', volumes: ['./app:/app']}, worker: *app}}"
+        );
+
+        cluster.WriteFile("app/code", "2");
+        var result = await cluster.RunAsync("deploy --service web --yes");
+
+        Assert.Contains("also restart with its changed files: worker", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_errors_of_a_service_count_only_if_it_is_deployed_or_extended()
     {
         await using var cluster = await TestCluster.StartAsync();

@@ -129,6 +129,23 @@ internal sealed class DeliveryMessages(
             );
     }
 
+    /// <summary>Names the services that the deploy leaves out, but whose tasks stop for these changed files.</summary>
+    public void AddKeptRestarts(List<string> changed)
+    {
+        var others = resolution
+            .Kept.Where(use =>
+                use.Mount.Source == $"{mounts.Volume}"
+                && changed.Exists(path => ProjectFile.IsVisible(use.Mount.Subpath, path))
+            )
+            .Select(use => use.Service)
+            .Distinct();
+        if (string.Join(", ", others) is [_, ..] names)
+            resolution.Warn(
+                "mount_restart",
+                $"These services share {mounts.Root}, so they also restart with its changed files: {names}."
+            );
+    }
+
     private void AddConflict(string entry, string message, params string[] kinds) =>
         resolution.Conflicts.Add(
             new(message, [.. kinds.Select(kind => new FileAnswer(kind, Format(entry))).Where(resolution.Rules.Allows)])

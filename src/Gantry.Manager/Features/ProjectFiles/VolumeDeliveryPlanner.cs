@@ -91,10 +91,9 @@ internal sealed class VolumeDeliveryPlanner(MountResolution resolution, VolumeMo
 
         // Data that has not differed must not be replaced if a container changes it meanwhile.
         delivery = delivery with { ReplacedData = OrNull(builder.ReplacedData.Intersect(comparison.Replaced)) };
-        messages.CheckRestart(
-            ResolveMounts((digest, delivery), [.. comparison.Changed, .. ListChanges(next)]),
-            isNew: IsEmpty
-        );
+        List<string> changed = [.. comparison.Changed, .. ListChanges(next)];
+        messages.CheckRestart(ResolveMounts((digest, delivery), changed), isNew: IsEmpty);
+        messages.AddKeptRestarts(changed);
         return true;
     }
 
@@ -172,7 +171,7 @@ internal sealed class VolumeDeliveryPlanner(MountResolution resolution, VolumeMo
         return [.. affected.Select(use => use.Service).Distinct()];
     }
 
-    private static int GetNumber(Mount? mount) => mount?.Delivery?.Number ?? 0;
+    private static int GetNumber(Mount? mount) => mount?.GetDeliveryNumber() ?? 0;
 
     // A job that has failed a release still names the files that the volume has left.
     private Mount? FindKept(ServiceSpec service, Mount mount) =>

@@ -115,7 +115,7 @@ internal sealed class RollBackServiceOperation(ControlOperationExecutor executor
             where other.Id != service.Id && !other.FileSpec.Mode.IsJob
             where
                 other.Container.Mounts.Any(used =>
-                    used.Source == mount.Source && used.Delivery?.Number > (mount.Delivery?.Number ?? 0)
+                    used.Source == mount.Source && used.GetDeliveryNumber() > mount.GetDeliveryNumber()
                 )
             select other
         ).FirstOrDefault();

@@ -129,6 +129,7 @@ internal static class ProjectVolumeRules
         IEnumerable<Mount> GetMounts(ServiceSpec service) =>
             service.Container.Mounts.Where(mount => mount.IsProjectVolume() && mount.Source == volume);
 
-        static int? GetNumber(Mount mount) => mount.Delivery?.Number ?? 0;
+        // Nullable, so that a service without this mount has no maximum.
+        static int? GetNumber(Mount mount) => mount.GetDeliveryNumber();
     }
 }
