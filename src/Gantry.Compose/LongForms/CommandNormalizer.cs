@@ -1,5 +1,6 @@
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
+using Gantry.Model.Services;
 
 namespace Gantry.Compose.LongForms;
 

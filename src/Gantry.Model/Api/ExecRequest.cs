@@ -17,9 +17,8 @@ public sealed record ExecRequest(
 )
 {
     /// <summary>
-    /// Instead of running a command, passes on the output of the container's own process, byte for byte, and lets a
-    /// container start that waits for this (<see cref="OneOffCommandRequest.AwaitsClient"/>). The exit code is 0 once
-    /// the output has ended.
+    /// Instead of running a command, connects to the container's own process, and lets a container start that waits
+    /// for this (<see cref="OneOffCommandRequest.AwaitsClient"/>). The exit code is 0 once the output has ended.
     /// </summary>
     public bool Attach { get; init; }
 }

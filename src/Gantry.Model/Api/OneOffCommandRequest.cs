@@ -6,7 +6,7 @@ namespace Gantry.Model.Api;
 
 /// <summary>Body of <c>POST /v1/services/{service}/run-once</c>.</summary>
 /// <param name="Command">Replaces the service's command; its entrypoint stays. Empty keeps the command.</param>
-/// <param name="IsOpen">Instead of the command, the container only waits, for commands by exec.</param>
+/// <param name="IsOpen">The command reads the input of the client that attaches, and is stopped if that disconnects. Needs AwaitsClient.</param>
 /// <param name="AwaitsClient">The container starts once a client has attached to it, or after 60 s without one.</param>
 /// <param name="Slot">The replica whose volumes it mounts, including unnamed ones. Null: the named volumes of the first.</param>
 public sealed record OneOffCommandRequest(
@@ -16,6 +16,10 @@ public sealed record OneOffCommandRequest(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? Slot = null
 )
 {
+    /// <summary>The command gets a terminal, and is stopped if the client disconnects. Needs AwaitsClient.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Tty { get; init; }
+
     /// <summary>Replaces the entrypoint, and drops the service's command. Null keeps both.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Entrypoint { get; init; }
@@ -55,6 +59,9 @@ public sealed record OneOffCommandRequest(
                     !secret.IsVariable || Environment?.ContainsKey(secret.Target) is not true
                 ),
             ],
+            StdinOpen = IsOpen,
+            // A terminal that nobody has asked for would change line ends, and mix errors into the output.
+            Tty = Tty,
             User = User ?? container.User,
             WorkingDir = WorkingDir ?? container.WorkingDir,
         };

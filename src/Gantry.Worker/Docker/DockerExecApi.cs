@@ -43,6 +43,7 @@ internal sealed class DockerExecApi(EngineHttpClient http) : IEngineExecApi
         var path = EngineApiPath
             .FromSegments("containers", container, "attach")
             .With("stream", true)
+            .With("stdin", true)
             .With("stdout", true)
             .With("stderr", true);
         var hijack = await http.HijackAsync(
@@ -69,14 +70,20 @@ internal sealed class DockerExecApi(EngineHttpClient http) : IEngineExecApi
         );
 
     public Task ResizeAsync(string exec, int columns, int rows, CancellationToken ct) =>
-        http.SendAsync(
-            new EngineCallDescription("resize the terminal of exec", exec),
-            HttpMethod.Post,
-            EngineApiPath
-                .FromSegments("exec", exec, "resize")
-                .With("w", columns.ToString(CultureInfo.InvariantCulture))
-                .With("h", rows.ToString(CultureInfo.InvariantCulture)),
-            body: null,
+        ResizeAsync(
+            new("resize the terminal of exec", exec),
+            EngineApiPath.FromSegments("exec", exec, "resize"),
+            columns,
+            rows,
+            ct
+        );
+
+    public Task ResizeAttachedAsync(string container, int columns, int rows, CancellationToken ct) =>
+        ResizeAsync(
+            new("resize the terminal of container", container),
+            EngineApiPath.FromSegments("containers", container, "resize"),
+            columns,
+            rows,
             ct
         );
 
@@ -87,6 +94,22 @@ internal sealed class DockerExecApi(EngineHttpClient http) : IEngineExecApi
             EngineApiPath.FromSegments("exec", exec, "json"),
             body: null,
             DockerJsonContext.Default.ExecDetails,
+            ct
+        );
+
+    private Task ResizeAsync(
+        EngineCallDescription call,
+        EngineApiPath path,
+        int columns,
+        int rows,
+        CancellationToken ct
+    ) =>
+        http.SendAsync(
+            call,
+            HttpMethod.Post,
+            path.With("w", columns.ToString(CultureInfo.InvariantCulture))
+                .With("h", rows.ToString(CultureInfo.InvariantCulture)),
+            body: null,
             ct
         );
 }

@@ -15,10 +15,14 @@ internal interface IEngineExecApi
     Task<ExecProcessConnection> StartAsync(string exec, bool tty, CancellationToken ct);
 
     /// <summary>
-    /// Attaches to the output of a container's own process, also before it starts. The output ends with the process, or
+    /// Attaches to the input and output of a container's own process, also before it starts. The output ends with the process, or
     /// when it cannot start.
     /// </summary>
     Task<ExecProcessConnection> AttachAsync(string container, bool tty, CancellationToken ct);
+
+    /// <summary>Resizes the terminal of a container's own process.</summary>
+    /// <exception cref="EngineException">It is not running.</exception>
+    Task ResizeAttachedAsync(string container, int columns, int rows, CancellationToken ct);
 
     /// <summary>Starts the exec without attaching to it.</summary>
     /// <exception cref="EngineException">The exec cannot be started; the message has the engine's reason.</exception>

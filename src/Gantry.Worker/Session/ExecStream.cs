@@ -3,6 +3,7 @@ using System.Text.Json;
 using Gantry.Model.Api;
 using Gantry.Wire;
 using Gantry.Worker.Docker;
+using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Tasks;
 
@@ -12,11 +13,13 @@ namespace Gantry.Worker.Session;
 /// Runs a command in a running container over a stream: stdin frames in, stdout and stderr frames out, then the exit
 /// code.
 /// </summary>
-internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler tasks)
+internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler tasks, TimeProvider time)
 {
     // A shell's exit codes for a command that cannot be started, and for one that does not exist.
     private const int CannotInvoke = 126;
     private const int NoSuchCommand = 127;
+
+    private static readonly TimeSpan StartPollInterval = TimeSpan.FromMilliseconds(10);
 
     // The engine prints this instead of the command's output. Until 28.0 the exit code was always 126, whatever the
     // reason.
@@ -76,14 +79,20 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
         else
             await (
                 execRequest.Attach
-                    ? AttachAsync(runner, container, stream, ct)
+                    ? AttachAsync(runner, container, execRequest, stream, ct)
                     : ExecAsync(container, execRequest, stream, ct)
             );
     }
 
     // The engine's log is unsuitable: it replaces bytes that are not UTF-8, and drops output that exceeds its file
     // limits.
-    private async Task AttachAsync(TaskRunner runner, string container, Stream stream, CancellationToken ct)
+    private async Task AttachAsync(
+        TaskRunner runner,
+        string container,
+        ExecRequest request,
+        Stream stream,
+        CancellationToken ct
+    )
     {
         await using var session = await context.Engine.Execs.AttachAsync(container, runner.Wanted.Container.Tty, ct);
         if (!runner.TryRelease())
@@ -98,9 +107,46 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
             return;
         }
 
+        var process = new ProcessLink(session, request, async (columns, rows, token) =>
+        {
+            // The engine refuses to resize a container that it has not started yet.
+            while (runner.Container is { Phase: ContainerPhase.Created })
+                await Task.Delay(StartPollInterval, time, token);
+            await context.Engine.Execs.ResizeAttachedAsync(container, columns, rows, token);
+        });
+        await RelayAsync(process, stream, RelayOutputAsync, ct);
+
+        async Task<ExecControlMessage> RelayOutputAsync(CancellationToken token)
+        {
+            // A cancelled read closes the connection, and the command would take a part of its input for all of it. So
+            // a command that has lost its client is stopped first.
+            using var readCts = new CancellationTokenSource();
+            var copying = CopyOutputAsync(session, stream, readCts.Token);
+            try
+            {
+                await copying.WaitAsync(token);
+                return new ExecControlMessage(ExitCode: 0);
+            }
+            catch when (request.Stdin)
+            {
+                var grace = runner.Wanted.Container.EffectiveStopGracePeriod;
+                await context.Engine.Containers.StopAsync(container, grace, CancellationToken.None);
+                throw;
+            }
+            finally
+            {
+                await readCts.CancelAsync();
+                await copying.ConfigureAwait(
+                    ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+                );
+            }
+        }
+    }
+
+    private static async Task CopyOutputAsync(ExecProcessConnection session, Stream stream, CancellationToken ct)
+    {
         await foreach (var output in session.ReadOutputAsync(ct))
             await ToFrame(output.Source, output.Bytes).WriteToAsync(stream, ct);
-        await SendControlMessageAsync(stream, new ExecControlMessage(ExitCode: 0), ct);
     }
 
     private static ExecFrame ToFrame(OutputStreamType source, ReadOnlyMemory<byte> bytes) =>
@@ -117,50 +163,63 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
         }
 
         await using var session = await context.Engine.Execs.StartAsync(exec, request.Tty, ct);
-        if (request is { Tty: true, Rows: > 0, Columns: > 0 })
-            await ResizeAsync(exec, request.Columns, request.Rows, ct);
-
-        using var endedCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var input = PumpInputAsync(exec, request, session, stream, endedCts.CancelAsync, endedCts.Token);
-        try
-        {
-            var rejection = "";
-            await foreach (var output in session.ReadOutputAsync(endedCts.Token))
+        var process = new ProcessLink(session, request, (columns, rows, token) =>
+            context.Engine.Execs.ResizeAsync(exec, columns, rows, token)
+        );
+        await RelayAsync(
+            process,
+            stream,
+            async token =>
             {
-                if (output.Bytes.Span.StartsWith(RefusalStart))
+                var rejection = "";
+                await foreach (var output in session.ReadOutputAsync(token))
                 {
-                    rejection = Encoding.UTF8.GetString(output.Bytes.Span).Trim();
-                    continue;
+                    if (output.Bytes.Span.StartsWith(RefusalStart))
+                        rejection = Encoding.UTF8.GetString(output.Bytes.Span).Trim();
+                    else
+                        await ToFrame(output.Source, output.Bytes).WriteToAsync(stream, token);
                 }
 
-                await ToFrame(output.Source, output.Bytes).WriteToAsync(stream, endedCts.Token);
-            }
-
-            var details = await context.Engine.Execs.InspectAsync(exec, ct);
-            await SendControlMessageAsync(
-                stream,
-                rejection.Length > 0
+                return rejection.Length > 0
                     ? ToErrorMessage(rejection)
-                    : new ExecControlMessage(ExitCode: details.ExitCode ?? CannotInvoke),
-                ct
-            );
+                    : new ExecControlMessage(
+                        ExitCode: (await context.Engine.Execs.InspectAsync(exec, token)).ExitCode ?? CannotInvoke
+                    );
+            },
+            ct
+        );
+    }
+
+    /// <param name="relayOutput">Returns the last message when the output has ended.</param>
+    private static async Task RelayAsync(
+        ProcessLink process,
+        Stream stream,
+        Func<CancellationToken, Task<ExecControlMessage>> relayOutput,
+        CancellationToken ct
+    )
+    {
+        using var endedCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var input = RelayInputAsync(process, stream, endedCts.CancelAsync, endedCts.Token);
+        try
+        {
+            await SendControlMessageAsync(stream, await relayOutput(endedCts.Token), ct);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
             // The client has disconnected. As with docker, the command continues without it.
         }
-
-        await endedCts.CancelAsync();
-        await input.ConfigureAwait(
-            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
-        );
+        finally
+        {
+            await endedCts.CancelAsync();
+            await input.ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+            );
+        }
     }
 
     // The end of this stream means that the client disconnected; the end of its input is sent as a message.
-    private async Task PumpInputAsync(
-        string exec,
-        ExecRequest request,
-        ExecProcessConnection session,
+    private static async Task RelayInputAsync(
+        ProcessLink process,
         Stream stream,
         Func<Task> leave,
         CancellationToken ct
@@ -168,35 +227,26 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
     {
         try
         {
-            await PumpInputAsync(exec, request, session, stream, ct);
+            if (process.Request is { Tty: true, Rows: > 0, Columns: > 0 } first)
+                await ResizeAsync(process, first.Columns, first.Rows, ct);
+            while (await ExecFrame.ReadFromAsync(stream, ct) is { } frame)
+            {
+                if (frame.Channel == ExecChannel.Stdin)
+                {
+                    await WriteAsync(process.Session, frame.Payload, ct);
+                    continue;
+                }
+
+                var control = ParseControlMessage(frame);
+                if (control is { Rows: { } rows, Columns: { } columns })
+                    await ResizeAsync(process, columns, rows, ct);
+                if (control.StdinEnded && !process.Request.Tty)
+                    process.Session.CloseInput();
+            }
         }
         finally
         {
             await leave();
-        }
-    }
-
-    private async Task PumpInputAsync(
-        string exec,
-        ExecRequest request,
-        ExecProcessConnection session,
-        Stream stream,
-        CancellationToken ct
-    )
-    {
-        while (await ExecFrame.ReadFromAsync(stream, ct) is { } frame)
-        {
-            if (frame.Channel == ExecChannel.Stdin)
-            {
-                await WriteAsync(session, frame.Payload, ct);
-                continue;
-            }
-
-            var control = ParseControlMessage(frame);
-            if (control is { Rows: { } rows, Columns: { } columns })
-                await ResizeAsync(exec, columns, rows, ct);
-            if (control.StdinEnded && !request.Tty)
-                session.CloseInput();
         }
     }
 
@@ -208,11 +258,11 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
         return new ExecControlMessage(Error: message, ExitCode: isMissing ? NoSuchCommand : CannotInvoke);
     }
 
-    private async Task ResizeAsync(string exec, int columns, int rows, CancellationToken ct)
+    private static async Task ResizeAsync(ProcessLink process, int columns, int rows, CancellationToken ct)
     {
         try
         {
-            await context.Engine.Execs.ResizeAsync(exec, columns, rows, ct);
+            await process.Resize(columns, rows, ct);
         }
         catch (EngineException)
         {
@@ -257,4 +307,12 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
             ExecChannel.Control,
             JsonSerializer.SerializeToUtf8Bytes(control, ApiJsonContext.Default.ExecControlMessage)
         ).WriteToAsync(stream, ct);
+
+    /// <summary>An exec, or the container's own process.</summary>
+    /// <param name="Resize">Takes the columns and the rows of its terminal.</param>
+    private sealed record ProcessLink(
+        ExecProcessConnection Session,
+        ExecRequest Request,
+        Func<int, int, CancellationToken, Task> Resize
+    );
 }

@@ -76,6 +76,42 @@ public sealed class RunCommandTests(SharedServer shared) : IClassFixture<SharedS
     }
 
     [Fact]
+    public async Task Input_reaches_the_entrypoint_and_the_default_command_of_the_image()
+    {
+        var script = $$"""
+            printf 'FROM busybox:1.36\nENTRYPOINT ["env", "FROM=entrypoint"]\nCMD ["sh"]\n' | docker build -q --network none -t localhost/{{_stack}} - >&2
+            echo 'services: {tool: {image: localhost/{{_stack}} } }' >tool.yaml
+            echo 'echo $FROM; exit 5' | gantry --host unix://{{shared.Process.SocketPath}} run --rm -i -p {{_stack}} -f tool.yaml tool || echo $?
+            seq 100000 | gantry --host unix://{{shared.Process.SocketPath}} run --rm -i {{_stack}}_web wc -l
+            """;
+
+        var outcome = await new GantryCommand(_home.FullName).RunScriptAsync(script, Ct);
+
+        Assert.Equal("entrypoint\n5\n100000\n", outcome.ExpectSuccess().Output);
+    }
+
+    [Fact]
+    public async Task A_closed_output_is_no_success_and_a_killed_client_is_no_end_of_input()
+    {
+        var script = $$"""
+            export GANTRY_HOST=unix://{{shared.Process.SocketPath}}
+            gantry run --rm {{_stack}}_web yes | head -1 || echo $?
+            mkfifo input output
+            "$0" run -i {{_stack}}_web sh -c 'cat; echo complete' <input >output &
+            exec 3>input
+            echo part >&3
+            head -1 output
+            kill -KILL $!
+            until gantry job ls | grep -q '{{_stack}}_web-run.* cancelled' && [ $(docker ps -q -f name={{_stack}} | wc -l) = 1 ]; do :; done
+            gantry logs {{_stack}} --grep 'part|complete' | grep -o '[a-z]*$'
+            """;
+
+        var outcome = await new GantryCommand(_home.FullName).RunScriptAsync(script, Ct);
+
+        Assert.Equal($"y\n{ExitCode.ExecFailed}\npart\npart\n", outcome.ExpectSuccess().Output);
+    }
+
+    [Fact]
     public async Task A_nonexistent_command_is_reported() =>
         Assert.Contains(
             "executable file not found",

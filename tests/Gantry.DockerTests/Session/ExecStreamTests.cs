@@ -156,7 +156,11 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
     private async Task RunAsync(AssignedTask task, Stream stream)
     {
         await using (stream)
-            await new ExecStream(_worker.Node, _worker.Tasks).RunAsync(new NodeCommand.Exec(task.Id), stream, Ct);
+            await new ExecStream(_worker.Node, _worker.Tasks, TimeProvider.System).RunAsync(
+                new NodeCommand.Exec(task.Id),
+                stream,
+                Ct
+            );
     }
 
     private async Task<(string Output, string Errors, ExecControlMessage End)> ExecAsync(

@@ -60,7 +60,7 @@ public sealed class RunFromFileTests
         Assert.Equal(["prepare"], command.Details.Config.Cmd!);
         Assert.Equal(["shop_db", command.Service], cluster.RunningContainers().Select(c => c.Service).Order());
         Assert.Contains(cluster.History, c => c is { Service: "shop_init", IsRunning: false });
-        await cluster.RunAsync("run --rm -i setup true");
+        await cluster.RunAsync("run --rm -i init true");
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
         Assert.Equal(3, (await cluster.ListAsync<ServiceItem>("service ls")).Count);
     }
@@ -96,6 +96,26 @@ public sealed class RunFromFileTests
         );
         Assert.Empty(running.Except(cluster.ListContainerIds()));
         Assert.Equal(before.Revision, (await cluster.ListAsync<StackItem>("stack ls"))[0].Revision);
+    }
+
+    [Fact]
+    public async Task Only_the_command_gets_the_secrets_of_its_checkout()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        cluster.WriteFile("key", "production");
+        await cluster.DeployAsync(
+            "shop",
+            "{name: shop, services: {web: {image: 'sim:runs', secrets: [key]}}, secrets: {key: {file: ./key}}}"
+        );
+        var deployed = cluster.ListContainerIds();
+
+        cluster.WriteFile("key", "laptop");
+        Assert.Equal("laptop", (await StartAsync(cluster, "web check")).ReadFile("/run/secrets/key"));
+        await cluster.RunAsync("stack redeploy shop");
+        Assert.Equal(deployed, cluster.RunningContainers("shop_web").Select(container => container.Id));
+
+        await cluster.RunAsync("deploy --yes");
+        Assert.Equal("laptop", cluster.RunningContainers("shop_web").Single().ReadFile("/run/secrets/key"));
     }
 
     [Fact]

@@ -11,37 +11,44 @@ namespace Gantry.Cli.Commands.Jobs;
 /// <param name="removes">Whether to remove its job afterwards.</param>
 internal sealed class OneOffCommandMonitor(CommandContext context, JobRun run, bool removes)
 {
-    /// <param name="exec">
-    /// The command, for a container that waits for it; null when the container runs it itself.
-    /// </param>
     /// <returns>The exit code of the command.</returns>
-    public async Task<int> FollowAsync(ExecRequest? exec, CancellationToken ct)
+    public async Task<int> FollowAsync(OneOffCommandRequest request, CancellationToken ct)
     {
-        var hasEnded = false;
+        var (needsClient, hasEnded) = (request.IsOpen || request.Tty, false);
         try
         {
-            var task = await WaitUntilAsync(t => t.State >= (exec is null ? TaskState.Ready : TaskState.Running), ct);
-            if (exec is not null)
-                return await new ExecSession(context.Api, context.Environment, exec).RunAsync($"{task.Id}", ct);
-
+            var task = await WaitUntilAsync(t => t.State >= TaskState.Ready, ct);
             await (
-                task.Observed.State == TaskState.Ready
-                    ? new ExecSession(context.Api, context.Environment, new ExecRequest([]) { Attach = true }).RunAsync(
-                        $"{task.Id}",
-                        ct
-                    )
+                needsClient || task.Observed.State == TaskState.Ready
+                    ? AttachAsync(task, request, ct)
                     : ReadLogAsync(task, ct)
             );
             var ended = await WaitUntilAsync(t => t.State.IsTerminal(), ct);
             hasEnded = true;
             return ended.Observed.ExitCode ?? throw CreateFailureError(ended);
         }
+        catch (CliException ex) when (ex.InnerException is OutputClosedException)
+        {
+            // As SIGPIPE would stop a local program.
+            needsClient = true;
+            throw;
+        }
         finally
         {
-            // Remove the container if it only waited for an exec command, or if the user interrupted it.
-            if (exec is not null || ct.IsCancellationRequested || (removes && hasEnded))
+            // A command that needs no client keeps running if the connection breaks.
+            if (hasEnded ? removes : needsClient || ct.IsCancellationRequested)
                 await CancelAsync();
         }
+    }
+
+    private Task<int> AttachAsync(TaskItem task, OneOffCommandRequest request, CancellationToken ct)
+    {
+        var size = request.Tty ? Terminal.GetSize(Terminal.StandardOutput) : null;
+        var attach = new ExecRequest([], request.Tty, request.IsOpen, size?.Rows ?? 0, size?.Columns ?? 0)
+        {
+            Attach = true,
+        };
+        return new ExecSession(context.Api, context.Environment, attach).RunAsync($"{task.Id}", ct);
     }
 
     // The worker waits only a minute for a client.

@@ -33,7 +33,6 @@ internal static class RunCommand
                 await options.CheckInputAsync(context, ct);
                 var fromFile = new FileCommandSubmitter(context, files, name, context.Get(build));
                 var project = await fromFile.FindProjectAsync(isRequired: fileOptions.Exists(context.IsGiven), ct);
-                request = RunOptions.ResolveProgram(request, project?.Service.Container);
                 var run = await (
                     project is null
                         ? CreateAsync(context, name, request, ct)
@@ -43,7 +42,7 @@ internal static class RunCommand
                     context.Printer.WriteNote(notice);
                 if (!context.Get(options.Detach))
                     return await new OneOffCommandMonitor(context, run, context.Get(options.Remove)).FollowAsync(
-                        options.CreateExecRequest(context, request),
+                        request,
                         ct
                     );
                 context.Printer.WriteLine($"{run.Stack}_{run.Service}");

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Gantry.Cli.Output;
-using Gantry.Compose.Values;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 
@@ -19,13 +18,10 @@ internal sealed class RunOptions
 
     private readonly Option<bool> _interactive = new("--interactive", "-i")
     {
-        Description = "Pass standard input to the command. Only works if the image contains the program 'sleep'",
+        Description = "Pass standard input to the command",
     };
 
-    private readonly Option<bool> _tty = new("--tty", "-t")
-    {
-        Description = "Allocate a terminal. Only works if the image contains the program 'sleep'",
-    };
+    private readonly Option<bool> _tty = new("--tty", "-t") { Description = "Allocate a terminal" };
 
     private readonly Option<bool> _noTty = new("--no-tty", "-T")
     {
@@ -72,8 +68,7 @@ internal sealed class RunOptions
     /// <exception cref="CliException">The options are invalid.</exception>
     public OneOffCommandRequest CreateRequest(CommandContext context)
     {
-        var isOpen = context.Get(_interactive) || HasTerminal(context);
-        if (isOpen && context.Get(Detach))
+        if ((context.Get(_interactive) || HasTerminal(context)) && context.Get(Detach))
             throw CliException.CreateUsageError("-d cannot be used with -i or -t.", "Remove one of them.");
         if (HasTerminal(context) && !context.Environment.InIsTerminal)
             throw CliException.CreateUsageError(
@@ -81,8 +76,9 @@ internal sealed class RunOptions
                 "Remove -t."
             );
 
-        return new(context.Get(_words), isOpen, AwaitsClient: !isOpen && !context.Get(Detach))
+        return new(context.Get(_words), IsOpen: context.Get(_interactive), AwaitsClient: !context.Get(Detach))
         {
+            Tty = HasTerminal(context),
             Entrypoint = ParseEntrypoint(context),
             Environment = ParseVariables(context),
             User = context.Get(_user),
@@ -102,41 +98,6 @@ internal sealed class RunOptions
                 "The command would not get the data on standard input.",
                 "Add -i to pass it on, or </dev/null."
             );
-    }
-
-    /// <summary>Gives an open container's request the whole command line, which the client then starts by exec.</summary>
-    /// <param name="container">The service in the compose file; null if it is not known.</param>
-    public static OneOffCommandRequest ResolveProgram(OneOffCommandRequest request, ContainerSpec? container)
-    {
-        if (!request.IsOpen)
-            return request;
-        var program = request.ApplyTo(container ?? new ContainerSpec(""));
-        List<string> words = [.. program.Entrypoint ?? [], .. program.Command ?? []];
-        return words is []
-            ? throw CliException.CreateUsageError(
-                "-i and -t cannot run the default command of an image.",
-                "Name the command after the service."
-            )
-            : request with
-            {
-                Command = words,
-                Entrypoint = program.Entrypoint is null ? null : [],
-            };
-    }
-
-    /// <returns>Null when the container runs the command itself: then it keeps running if the connection breaks.</returns>
-    public ExecRequest? CreateExecRequest(CommandContext context, OneOffCommandRequest request)
-    {
-        var size = HasTerminal(context) ? Terminal.GetSize(Terminal.StandardOutput) : null;
-        return request.IsOpen
-            ? new ExecRequest(
-                request.Command,
-                HasTerminal(context),
-                context.Get(_interactive),
-                size?.Rows ?? 0,
-                size?.Columns ?? 0
-            )
-            : null;
     }
 
     private bool HasTerminal(CommandContext context) => context.Get(_tty) && !context.Get(_noTty);

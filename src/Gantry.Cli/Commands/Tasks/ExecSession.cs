@@ -63,6 +63,16 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
                 ex
             );
         }
+        catch (OutputClosedException ex)
+        {
+            // Unlike a list that is cut short, the command may have failed or not be done.
+            throw new CliException(
+                ExitCode.ExecFailed,
+                "The output was closed before the command ended, so its result is unknown.",
+                "Write the output to a file, or read all of it.",
+                ex
+            );
+        }
         finally
         {
             await stopCts.CancelAsync();

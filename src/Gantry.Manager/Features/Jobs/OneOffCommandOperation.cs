@@ -19,9 +19,6 @@ namespace Gantry.Manager.Features.Jobs;
 /// </summary>
 internal sealed class OneOffCommandOperation(ControlOperationExecutor executor)
 {
-    // An open container waits for commands until it is stopped.
-    private static readonly IReadOnlyList<string> SleepCommand = ["sleep", "2147483647"];
-
     public async ValueTask<JobRun> RunAsync(
         ServiceId id,
         OneOffCommandRequest request,
@@ -37,12 +34,9 @@ internal sealed class OneOffCommandOperation(ControlOperationExecutor executor)
             : ((StackChangeOutcome.CommandStarted)report.Outcome).Run;
     }
 
-    /// <summary>
-    /// Whether the service is an idle container that waits for commands from a client, which may disconnect without
-    /// notice.
-    /// </summary>
-    public static bool IsOpen(Service service) =>
-        service.OneOffOf is not null && service.Container.Command?.SequenceEqual(SleepCommand) == true;
+    /// <summary>Whether the service is a command that would wait for ever if its client were gone.</summary>
+    public static bool IsInteractive(Service service) =>
+        service is { AwaitsClient: true, Container: { StdinOpen: true } or { Tty: true } };
 
     /// <summary>Starts the command of a user.</summary>
     /// <param name="service">It need not be stored.</param>
@@ -65,18 +59,7 @@ internal sealed class OneOffCommandOperation(ControlOperationExecutor executor)
         );
         context.RecordEvent(EventType.JobRequested, $"{context.Actor} requested {run.Name}.", run.Stack, run.Service);
 
-        // An open container is judged by the command that its client has announced, if any.
-        var command = context.Tx.State.Find(run.ServiceId)! with
-        {
-            FileSpec = BuildSpec(
-                service,
-                run.Service,
-                request with
-                {
-                    IsOpen = request is { IsOpen: true, Command: [] },
-                }
-            ),
-        };
+        var command = context.Tx.State.Find(run.ServiceId)!;
         return new StackChangeOutcome.CommandStarted(
             run with
             {
@@ -160,6 +143,8 @@ internal sealed class OneOffCommandOperation(ControlOperationExecutor executor)
 
     private static string? Validate(OneOffCommandRequest request)
     {
+        if ((request.IsOpen || request.Tty) && !request.AwaitsClient)
+            return "isOpen and tty need awaitsClient. If 'gantry run' has sent this, upgrade it.";
         if (request.Command.Concat(request.Entrypoint ?? []).Contains(null))
             return "command and entrypoint must not contain null.";
         return
@@ -178,7 +163,7 @@ internal sealed class OneOffCommandOperation(ControlOperationExecutor executor)
         var slots = service.Spec.Mode.IsGlobal ? 0 : Math.Max(service.FileSpec.Replicas, service.Spec.Replicas);
         if (request.Slot < 1 || request.Slot > slots)
             return $"Service '{service.FullName}' has no replica {request.Slot}. List its tasks with 'gantry service ps {service.FullName}'.";
-        return request is { Command: [], Entrypoint: [], IsOpen: false } ? "There is no command to run." : null;
+        return request is { Command: [], Entrypoint: [] } ? "There is no command to run." : null;
     }
 
     private static string? DescribeDefaultSlot(Service service) =>
@@ -219,9 +204,6 @@ internal sealed class OneOffCommandOperation(ControlOperationExecutor executor)
             PreStart = [],
             HostPorts = [],
             Hostname = null,
-
-            // A terminal would change line ends, and mix errors into the output.
-            Tty = false,
             MacAddress = null,
             Networks =
             [
@@ -237,11 +219,7 @@ internal sealed class OneOffCommandOperation(ControlOperationExecutor executor)
                 ),
             ],
         };
-        return new ServiceSpec(
-            name,
-            request.IsOpen ? container with { Entrypoint = [], Command = SleepCommand } : container,
-            ServiceMode.ReplicatedJob
-        )
+        return new ServiceSpec(name, container, ServiceMode.ReplicatedJob)
         {
             Restart = new RestartPolicy(RestartCondition.None),
             Placement = Placement.Anywhere with

@@ -22,15 +22,7 @@ internal static class FileCommandStarter
         if (request is not { Run: { } command, Bundle.Selection.Names: [var name] })
             return stack;
         var spec = stack.Services.Single(service => service.Name == name);
-        var job = OneOffCommandOperation.BuildSpec(
-            ToService(stack.Name, spec),
-            name,
-            command with
-            {
-                IsOpen = false,
-                Slot = null,
-            }
-        );
+        var job = OneOffCommandOperation.BuildSpec(ToService(stack.Name, spec), name, command with { Slot = null });
         return stack with { Services = [job with { Build = spec.Build, Replicas = spec.Replicas }] };
     }
 
@@ -110,7 +102,7 @@ internal static class FileCommandStarter
             from mount in job.Container.Mounts
             where mount.IsProjectVolume()
             let current = ProjectVolumeRules.FindCurrent(stack.State, stack.Name, mount.Source)
-            where mount.Delivery?.Number > (current?.Delivery?.Number ?? 0)
+            where mount.GetDeliveryNumber() > (current?.GetDeliveryNumber() ?? 0)
             from other in stack.Services
             where other.Container.MountsVolume(mount.Source!)
             select $"{mount.ProjectPath} has changed, and {other.FullName} uses the same writable copy of it. Deploy the change first: gantry deploy --service {other.Name}"

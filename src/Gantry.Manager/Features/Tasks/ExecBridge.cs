@@ -35,6 +35,7 @@ internal sealed class ExecBridge(
         var streams = new ExecStreamPair(socket, worker);
         var input = streams.RelayInputAsync(request => AdmitAsync(http, task, request, ct), stopCts.Token);
         var output = streams.RelayOutputAsync(stopCts.Token);
+        var isAbandoned = true;
         try
         {
             // The session ends when the client disconnects, but not when it only closes stdin.
@@ -42,6 +43,7 @@ internal sealed class ExecBridge(
             if (input.IsCompletedSuccessfully && !output.IsCompleted)
                 return;
             await output;
+            isAbandoned = false;
             await streams.CloseAsync(stopCts.Token);
 
             // Cancelling the read aborts the connection, and the last data sent would be lost: wait for the client to
@@ -54,7 +56,8 @@ internal sealed class ExecBridge(
             await worker.DisposeAsync();
             await input.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await output.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await EndOpenAsync(task, http);
+            if (isAbandoned && streams.IsAttached)
+                await EndInteractiveAsync(task, http);
         }
     }
 
@@ -90,11 +93,11 @@ internal sealed class ExecBridge(
     }
 
     // Nothing else stops a 'gantry run -it' container whose client was killed or disconnected.
-    private async Task EndOpenAsync(ServiceTask task, HttpContext http)
+    private async Task EndInteractiveAsync(ServiceTask task, HttpContext http)
     {
         try
         {
-            if (store.Current.Find(task.ServiceId) is { } service && OneOffCommandOperation.IsOpen(service))
+            if (store.Current.Find(task.ServiceId) is { } service && OneOffCommandOperation.IsInteractive(service))
                 await jobs.CancelAsync(
                     task.ServiceId,
                     number: null,

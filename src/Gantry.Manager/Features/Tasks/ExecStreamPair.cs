@@ -12,6 +12,9 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
     private const int MaxMessageBytes = 1 << 20;
     private const int ChunkBytes = 16 << 10;
 
+    /// <summary>Whether the client has asked for the container's own process.</summary>
+    public bool IsAttached { get; private set; }
+
     /// <summary>Returns when the client has disconnected, or has sent data that violates the protocol.</summary>
     /// <param name="admit">
     /// Awaited before the worker learns of the command. Returns why it must not run, or null.
@@ -29,11 +32,11 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
                     return;
                 if (message.WrittenCount == 0)
                     continue;
-                if (
-                    type == WebSocketMessageType.Text
-                    && ParseCommand(message.WrittenSpan) is { } request
-                    && await admit(request) is { } rejection
-                )
+                var request = type == WebSocketMessageType.Text ? ParseRequest(message.WrittenSpan) : null;
+                // An attach without a command runs nothing, so it needs no further check and leaves no event.
+                if (request is { Attach: true, Command.Count: 0 })
+                    IsAttached = true;
+                else if (request is not null && await admit(request) is { } rejection)
                 {
                     await SendErrorAsync(rejection, ct);
                     continue;
@@ -53,12 +56,8 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
         }
     }
 
-    // An attach without a command runs nothing, so it needs no further check and leaves no event.
-    private static ExecRequest? ParseCommand(ReadOnlySpan<byte> message) =>
-        JsonSerializer.Deserialize(message, ApiJsonContext.Default.ExecControlMessage)
-            is { Start: { } request and not { Attach: true, Command.Count: 0 } }
-            ? request
-            : null;
+    private static ExecRequest? ParseRequest(ReadOnlySpan<byte> message) =>
+        JsonSerializer.Deserialize(message, ApiJsonContext.Default.ExecControlMessage)?.Start;
 
     private Task SendErrorAsync(string error, CancellationToken ct) =>
         socket.SendAsync(

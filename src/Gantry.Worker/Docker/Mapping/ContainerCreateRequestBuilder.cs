@@ -38,6 +38,8 @@ internal static class ContainerCreateRequestBuilder
             StopTimeout = (int)Math.Ceiling(spec.EffectiveStopGracePeriod.TotalSeconds),
             Tty = spec.Tty ? true : null,
             OpenStdin = spec.StdinOpen ? true : null,
+            // Otherwise the process never sees the end of its client's input.
+            StdinOnce = spec.StdinOpen && task.AwaitsClient ? true : null,
             Domainname = spec.Domainname,
             MacAddress = spec.MacAddress ?? first?.MacAddress,
             ExposedPorts = BuildExposedPorts(spec),

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Gantry.Compose.Reading;
-using Gantry.Compose.Values;
+using Gantry.Model.Services;
 
 namespace Gantry.Tests.Compose.Conformance;
 

@@ -56,8 +56,21 @@ internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExec
         }
     }
 
-    public Task<ExecProcessConnection> AttachAsync(string container, bool tty, CancellationToken ct) =>
-        throw new NotSupportedException("Simulated containers have no process to attach to.");
+    /// <summary>The output is empty, and ends at once.</summary>
+    public async Task<ExecProcessConnection> AttachAsync(string container, bool tty, CancellationToken ct)
+    {
+        var call = new EngineCallDescription("attach to container", container);
+        await state.Gate.EnterAsync(call, ct);
+        return new(
+            new SimulatedProcessConnection([]),
+            tty,
+            closeInput: () => { },
+            createError: _ => EngineFaultInjector.Broken(call)
+        );
+    }
+
+    public Task ResizeAttachedAsync(string container, int columns, int rows, CancellationToken ct) =>
+        throw new NotSupportedException("Simulated containers have no terminal.");
 
     public async Task StartDetachedAsync(string exec, bool tty, CancellationToken ct) =>
         await (await StartAsync(exec, tty, ct)).DisposeAsync();

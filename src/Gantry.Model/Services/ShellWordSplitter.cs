@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Gantry.Compose.Values;
+namespace Gantry.Model.Services;
 
 /// <summary>
 /// Splits a command as a POSIX shell would, without expanding anything. source: mattn/go-shellwords as compose-go uses
