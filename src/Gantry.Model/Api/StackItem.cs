@@ -1,4 +1,6 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Model.Api;
@@ -28,6 +30,14 @@ public sealed record StackItem(
         get;
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>The services that the last deploy has left as they were; null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? KeptServices { get; init; }
+
+    /// <summary>The paths that deploys have declared to be configuration or data; null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<FileAnswer>? FileAnswers { get; init; }
 }
 
 /// <summary>The files of a stack as they were deployed.</summary>

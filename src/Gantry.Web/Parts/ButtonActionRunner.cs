@@ -67,7 +67,9 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
         }
     }
 
-    private async Task<StackChangeResponse> AcceptDangersAsync(ApiRequest<StackChangeResponse> change, string command)
+    /// <summary>Sends a request. The user accepts each of its dangers by name.</summary>
+    /// <inheritdoc cref="ChangeAsync" path="/exception"/>
+    public async Task<T> AcceptDangersAsync<T>(ApiRequest<T> change, string command)
     {
         try
         {

@@ -2,6 +2,7 @@ using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
@@ -39,6 +40,8 @@ internal static class StackItemMapper
         )
         {
             Labels = stack.Labels.UnionBy(GetCommonLabels(state, stack), label => label.Key).ToDictionary(),
+            KeptServices = state.FindStackRevision(stack.Name, stack.Revision)?.KeptServices,
+            FileAnswers = state.FindByName<StoredFileAnswers>(stack.Name)?.Answers,
         };
     }
 

@@ -4,6 +4,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Jobs;
 using Gantry.Model.Nodes;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
@@ -26,6 +27,7 @@ internal static class StackLists
                     ObjectChange.Of<ServiceTask> task => [task.Latest.Stack],
                     ObjectChange.Of<Deployment> deployment => [deployment.Latest.Stack],
                     ObjectChange.Of<JobRun> run => [run.Latest.Stack],
+                    ObjectChange.Of<StoredFileAnswers> answers => [answers.Latest.Stack],
                     ObjectChange.Of<Node> node => state.GetAffectedTasks(node).Select(task => task.Stack),
                     _ => [],
                 }
