@@ -3,6 +3,7 @@ using System.CommandLine.Completions;
 using System.CommandLine.Parsing;
 using Gantry.Cli.Commands;
 using Gantry.Cli.Output;
+using Gantry.Model.Api;
 
 namespace Gantry.Cli;
 

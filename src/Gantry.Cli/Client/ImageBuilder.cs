@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using Gantry.Cli.Output;
+using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 

@@ -1,5 +1,6 @@
 using Gantry.Cli.Output;
 using Gantry.Client;
+using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Cli.Commands;

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Gantry.Model.Api;
 
 namespace Gantry.Cli.Output;
 

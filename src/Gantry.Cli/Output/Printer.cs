@@ -1,4 +1,5 @@
 using System.Text;
+using Gantry.Model.Api;
 
 namespace Gantry.Cli.Output;
 

@@ -15,7 +15,8 @@ internal sealed class LogLineMatcher(Regex? pattern, int context)
     {
         if (pattern is null || line.Stream == LogLine.OwnStream)
             return [line];
-        if (pattern.IsMatch(line.Text))
+        // The user searches for what is shown, which has no colour codes.
+        if (pattern.IsMatch(TerminalTextSanitizer.Sanitize(line.Text)))
         {
             LogLine[] lines = [.. _before.Select(ToContext), line with { Kind = LogLine.Match }];
             _before.Clear();

@@ -16,13 +16,16 @@ internal static class LogRotationDetector
     {
         var options = container.HostConfig.LogConfig?.Config ?? new Dictionary<string, string>();
         int? files = int.TryParse(options.GetValueOrDefault("max-file"), out var count) ? count : null;
+        var folder = $"{Path.GetDirectoryName(container.HostnamePath)}/../{container.Id}";
         return container.HostConfig.LogConfig?.Type switch
         {
             "json-file" when options.ContainsKey("max-size") => FindThreshold(container, container.LogPath, files ?? 1),
-            "local" => FindThreshold(
+            "local" => FindThreshold(container, $"{folder}/local-logs/container.log", files ?? LocalDriverFiles),
+            // For drivers that cannot be read, the engine keeps a copy in the format of the local one, with its defaults.
+            not (null or "json-file" or "journald") => FindThreshold(
                 container,
-                $"{Path.GetDirectoryName(container.HostnamePath)}/../{container.Id}/local-logs/container.log",
-                files ?? LocalDriverFiles
+                $"{folder}/container-cached.log",
+                LocalDriverFiles
             ),
             _ => null,
         };

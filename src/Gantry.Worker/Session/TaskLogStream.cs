@@ -6,6 +6,7 @@ using Gantry.Model.Threading;
 using Gantry.Wire;
 using Gantry.Worker.ContainerLogs;
 using Gantry.Worker.Docker;
+using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Tasks;
 
 namespace Gantry.Worker.Session;
@@ -97,6 +98,27 @@ internal sealed class TaskLogStream(
             runner.Container?.Id ?? runner.Wanted.ContainerName,
             ct
         );
+        if (container.HostConfig.LogConfig?.Type != "none")
+            await SearchContainerAsync(container, name, options, write, ct);
+        else if (runner.Wanted.Desired != DesiredTaskState.Remove)
+            await write(
+                LogLine.CreateGap(
+                    name,
+                    container.Created,
+                    LogLine.Discarded,
+                    "Its logging driver is none, which stores no output."
+                )
+            );
+    }
+
+    private async Task SearchContainerAsync(
+        ContainerDetails container,
+        string name,
+        TaskLogOptions options,
+        Func<LogLine, ValueTask> write,
+        CancellationToken ct
+    )
+    {
         var matcher = new LogLineMatcher(options.Search?.CreateRegex(), options.Search?.Context ?? 0);
 
         // The engine would take the last lines first, and select among them afterwards.

@@ -92,8 +92,7 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
 
         var line = Assert.Single(await ReadAsync(task, new TaskLogOptions()));
 
-        Assert.Equal(LogLine.OwnStream, line.Stream);
-        Assert.StartsWith("Cannot read the logs: ", line.Text, StringComparison.Ordinal);
+        Assert.Equal((LogLine.OwnStream, LogLine.Discarded), (line.Stream, line.Kind));
         Assert.Contains("logging driver", line.Text, StringComparison.Ordinal);
     }
 

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
+using Gantry.Model.Api;
 using Gantry.Model.Threading;
 
 namespace Gantry.Cli.Commands.Cluster;

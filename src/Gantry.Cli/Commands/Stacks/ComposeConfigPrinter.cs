@@ -5,6 +5,7 @@ using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Compose;
 using Gantry.Compose.Projects;
+using Gantry.Model.Api;
 using Gantry.Model.Stacks;
 using Gantry.Wire;
 

@@ -3,6 +3,7 @@ using Gantry.Cli.Output;
 using Gantry.Compose;
 using Gantry.Compose.Projects;
 using Gantry.Compose.Reading;
+using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 

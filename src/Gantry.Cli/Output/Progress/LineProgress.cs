@@ -1,3 +1,4 @@
+using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 
 namespace Gantry.Cli.Output.Progress;

@@ -1,4 +1,5 @@
 using System.Text;
+using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 
 namespace Gantry.Cli.Output.Progress;

@@ -1,12 +1,12 @@
 using System.Text;
 
-namespace Gantry.Cli.Output;
+namespace Gantry.Model.Api;
 
 /// <summary>
 /// Removes escape sequences and control characters from the text of containers and servers, so that it cannot control
 /// the terminal.
 /// </summary>
-internal static class TerminalTextSanitizer
+public static class TerminalTextSanitizer
 {
     private const char Escape = '\e';
     private const char StringTerminator = '\u009c';
