@@ -67,7 +67,7 @@ internal sealed class ForwardAuthCheck(TimeProvider time)
             }
             catch (HttpRequestException ex) when (ex.HttpRequestError == HttpRequestError.ConnectionError)
             {
-                destination.MarkFailing();
+                destination.MarkFailing(ex);
             }
             finally
             {

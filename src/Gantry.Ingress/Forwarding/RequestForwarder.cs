@@ -94,10 +94,10 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
                 return Failure.Incomplete;
             if (
                 http.GetForwarderErrorFeature()?.Exception
-                is not HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }
+                is not HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError } unsent
             )
                 return Failure.Other;
-            destination.MarkFailing();
+            destination.MarkFailing(unsent);
             return Failure.Unsent;
         }
         finally

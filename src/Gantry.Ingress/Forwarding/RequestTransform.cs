@@ -64,6 +64,7 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
         if (proxyResponse is null)
             return isCopied;
 
+        destination.Counters.MarkAnswered();
         RouteHeaders.ApplyToResponse(httpContext, route.Rule);
         if (
             route.Rule.IsSticky

@@ -25,9 +25,13 @@ internal sealed class Destination : IDisposable
     /// <summary>How long a destination to which no connection could be opened is the last choice.</summary>
     private static readonly TimeSpan FailureCooldown = TimeSpan.FromSeconds(5);
 
+    /// <summary>A refusal costs no time, and a task that has just started will listen soon.</summary>
+    private static readonly TimeSpan RefusalCooldown = TimeSpan.FromMilliseconds(250);
+
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _endedCts;
     private long _failedAt;
+    private volatile bool _wasRefused;
 
     // One reference for being in the configuration, and one for each request.
     private int _uses = 1;
@@ -60,7 +64,9 @@ internal sealed class Destination : IDisposable
     public int Requests => Volatile.Read(ref _uses) - 1;
 
     public bool IsFailing =>
-        Volatile.Read(ref _failedAt) is var at && at != 0 && _time.GetElapsedTime(at) < FailureCooldown;
+        Volatile.Read(ref _failedAt) is var at
+        && at != 0
+        && _time.GetElapsedTime(at) < (_wasRefused ? RefusalCooldown : FailureCooldown);
 
     /// <summary>Creates a handler that adds nothing to requests, and changes nothing in responses.</summary>
     [SuppressMessage("Usage", "CA2262", Justification = "The value is in kibibytes.")]
@@ -78,7 +84,12 @@ internal sealed class Destination : IDisposable
             ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
         };
 
-    public void MarkFailing() => Volatile.Write(ref _failedAt, _time.GetTimestamp());
+    /// <param name="failure">Why no connection could be opened.</param>
+    public void MarkFailing(HttpRequestException failure)
+    {
+        _wasRefused = failure.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
+        Volatile.Write(ref _failedAt, _time.GetTimestamp());
+    }
 
     public void MarkWorking()
     {
@@ -133,6 +144,7 @@ internal sealed class Destination : IDisposable
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 5);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
             await socket.ConnectAsync(context.DnsEndPoint, linkedCts.Token);
+            Counters.CountConnection();
             return new EarlyResponseStream(socket);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)

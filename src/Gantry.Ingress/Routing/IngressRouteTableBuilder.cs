@@ -75,13 +75,7 @@ internal sealed class IngressRouteTableBuilder(TimeSpan drain, TimeProvider time
 
     /// <summary>Returns the counts of each destination of the last table.</summary>
     public List<BackendTraffic> ReadTraffic() =>
-        [
-            .. _destinations.Select(entry => new BackendTraffic(
-                entry.Key.Address,
-                entry.Key.Port,
-                entry.Value.Counters.Read()
-            )),
-        ];
+        [.. _destinations.Select(entry => entry.Value.Counters.Read(entry.Key.Address, entry.Key.Port))];
 
     public void Dispose()
     {

@@ -11,6 +11,18 @@ internal sealed class VisitorCounters
 
     private readonly long[] _successes = new long[BackendTraffic.VisitorGroups];
     private readonly long[] _failures = new long[BackendTraffic.VisitorGroups];
+    private long _connections;
+    private volatile bool _hasAnswered;
+
+    public void CountConnection() => Interlocked.Increment(ref _connections);
+
+    /// <summary>Call it for the headers: a stream is counted only when it has ended.</summary>
+    public void MarkAnswered()
+    {
+        // All cores would otherwise compete for this cache line.
+        if (!_hasAnswered)
+            _hasAnswered = true;
+    }
 
     public void Count(IPAddress? client, bool isFailure)
     {
@@ -22,6 +34,14 @@ internal sealed class VisitorCounters
         Interlocked.Increment(ref (isFailure ? _failures : _successes)[sum % BackendTraffic.VisitorGroups]);
     }
 
-    public List<RequestCount> Read() =>
-        [.. _successes.Zip(_failures, (successes, failures) => new RequestCount(successes + failures, failures))];
+    public BackendTraffic Read(string address, int port) =>
+        new(
+            address,
+            port,
+            [.. _successes.Zip(_failures, (successes, failures) => new RequestCount(successes + failures, failures))]
+        )
+        {
+            Connections = Volatile.Read(ref _connections),
+            HasAnswered = _hasAnswered,
+        };
 }

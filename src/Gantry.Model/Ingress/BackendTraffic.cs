@@ -5,6 +5,12 @@ namespace Gantry.Model.Ingress;
 public sealed record BackendTraffic(string Address, int Port, IReadOnlyList<RequestCount> Visitors)
 {
     public const int VisitorGroups = 16;
+
+    /// <summary>The connections that it has accepted. Until it answers, each HTTP/1.1 request needs a new one.</summary>
+    public long Connections { get; init; }
+
+    /// <summary>Whether it has begun a response.</summary>
+    public bool HasAnswered { get; init; }
 }
 
 /// <param name="Failures">Those of the requests that got status 500 or above, or no answer.</param>

@@ -10,8 +10,8 @@ public sealed record RequestCheck(DateTimeOffset RolloutStartedAt)
     /// <summary>The service has traffic, and none is counted for its new tasks yet. The deployment waits a moment for that.</summary>
     public bool AwaitsRequests { get; init; }
 
-    /// <summary>Since when the new tasks fail too many requests, without a verdict yet. The old ones stay for a while then.</summary>
-    public DateTimeOffset? ErrorsSince { get; init; }
+    /// <summary>Until when the update waits for a verdict, and keeps its old tasks. Null if nothing is suspected.</summary>
+    public DateTimeOffset? HoldsUntil { get; init; }
 
     /// <summary>Why the update has failed, for display; null if it has not.</summary>
     public string? Failure { get; init; }

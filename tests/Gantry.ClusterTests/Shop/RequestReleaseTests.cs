@@ -47,6 +47,11 @@ public sealed class RequestReleaseTests
             StringComparison.Ordinal
         );
 
+        await using var receiver = new WebhookReceiver(
+            await cluster.ServerMachine.Network.BindAsync(cluster.ServerMachine.Address)
+        );
+        await receiver.StartAsync(Ct);
+        await RunAsync($"gantry notification add team {receiver.Url}/hook");
         var authority = await RunAsync("gantry certificate inspect internal-ca --pem");
         await using var first = new OrderWriter(cluster.Lab.Switch.Neighbour, edge, authority);
         await using var second = new OrderWriter(cluster.Lab.Switch.Neighbour, edge, authority);
@@ -55,7 +60,7 @@ public sealed class RequestReleaseTests
             await RunAsync("commit failing; ! gantry source sync shop 2>&1"),
             StringComparison.Ordinal
         );
-        Assert.Contains("release_failed", await RunAsync("gantry conditions || true"), StringComparison.Ordinal);
+        await WaitForNotificationAsync("The new tasks have failed");
         for (var version = 3; version < 7; version++)
             await RunAsync($"commit {version}; gantry source sync shop");
         Assert.Contains(
@@ -70,16 +75,18 @@ public sealed class RequestReleaseTests
         await StudyAsync(cluster);
 
         await RunAsync("sed -i 's/5%, watch: 8s/off/' compose.yaml; commit failing; gantry source sync shop");
-        await Eventually.HoldsAsync(
-            async _ =>
-                (await RunAsync("gantry conditions -o json || true")).Contains(
-                    "earlier: version failing",
-                    StringComparison.Ordinal
-                ),
-            3 * Eventually.WaitTimeout,
-            () => cluster.FormatDiagnosticsAsync("the condition names the release"),
-            Ct
-        );
+        await WaitForNotificationAsync("earlier: version failing");
+
+        Task WaitForNotificationAsync(string text) =>
+            Eventually.HoldsAsync(
+                _ =>
+                    Task.FromResult(
+                        receiver.List("/hook").Exists(sent => sent.Body.Contains(text, StringComparison.Ordinal))
+                    ),
+                4 * Eventually.WaitTimeout,
+                () => cluster.FormatDiagnosticsAsync($"a notification says '{text}'"),
+                Ct
+            );
 
         Task<string> RunAsync(string script) => cluster.Server.RunScriptAsync($"cd {folder}\n{Commit}\n{script}", Ct);
     }

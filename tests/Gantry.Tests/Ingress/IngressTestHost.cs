@@ -26,10 +26,10 @@ internal static class IngressTestHost
         return builder.Build();
     }
 
-    public static RequestHandler CreateHandler(WebApplication server) =>
+    public static RequestHandler CreateHandler(WebApplication server, ServiceRequestCounters? counters = null) =>
         new(
             new RequestForwarder(server.Services.GetRequiredService<IHttpForwarder>(), TimeProvider.System),
-            new ServiceRequestCounters(TimeProvider.System),
+            counters ?? new ServiceRequestCounters(TimeProvider.System),
             new AccessLog(TimeProvider.System),
             TimeProvider.System
         );

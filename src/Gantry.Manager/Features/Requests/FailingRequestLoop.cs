@@ -32,10 +32,14 @@ internal sealed class FailingRequestLoop(
         return services.Count > 0 ? TimeSpan.Zero : null;
     }
 
-    private static string DescribeRelease(Snapshot state, string stack, DateTimeOffset now) =>
-        state.GetDeployments(stack).LastOrDefault(deployment => deployment.FromRevision != deployment.ToRevision)
+    private static string DescribeRelease(Snapshot state, string stack, DateTimeOffset errorsAt) =>
+        state
+            .GetDeployments(stack)
+            .LastOrDefault(deployment =>
+                deployment.FromRevision != deployment.ToRevision && deployment.CreatedAt <= errorsAt
+            )
             is { } last
-            ? $" The last release was deployment {last.Id.Value.Shown} by {last.CreatedBy}, {(now - last.CreatedAt).TotalMinutes:0} min earlier{(last.Message is null ? "." : $": {last.Message}")}"
+            ? $" The last release before the errors was deployment {last.Id.Value.Shown} by {last.CreatedBy}, {(errorsAt - last.CreatedAt).TotalMinutes:0} min earlier{(last.Message is null ? "." : $": {last.Message}")}"
             : "";
 
     private static void Put(Transaction tx, ServiceId id, FailingRequests? failing, DateTimeOffset now)
@@ -59,10 +63,11 @@ internal sealed class FailingRequestLoop(
 
         // The time without a ready task has a condition of its own.
         var readySince = state.GetTasks(service.Id).Where(task => task.IsInService).Min(task => task.InServiceSince);
-        return FailingRequestRules.FindFailures(samples.FindAll(sample => sample.At > readySince)) is { } count
+        samples.RemoveAll(sample => !(sample.At > readySince));
+        return FailingRequestRules.FindFailures(samples) is { } count
             ? new(
                 now,
-                $"{count} through the ingress got status 500 or above.{DescribeRelease(state, service.Stack, now)}"
+                $"{count} through the ingress got status 500 or above.{DescribeRelease(state, service.Stack, FailingRequestRules.FindStart(samples))}"
             )
             : null;
     }

@@ -25,6 +25,16 @@ internal static class FailingRequestRules
             ? RequestCount.Sum(periods)
             : null;
 
+    /// <summary>Returns when the failures that <see cref="FindFailures"/> has found began.</summary>
+    public static DateTimeOffset FindStart(List<RequestSample> samples)
+    {
+        var lastGood = samples.FindLastIndex(sample =>
+            sample.Count.Requests > 0 && sample.Count.GetErrorRate() < EndsBelow
+        );
+        var first = samples.Skip(lastGood + 1).FirstOrDefault(sample => sample.Failures > 0) ?? samples[^1];
+        return first.At + first.Length;
+    }
+
     /// <summary>Silence is no recovery.</summary>
     public static bool HasRecovered(List<RequestSample> samples) =>
         (GetPeriods(samples).FirstOrDefault() ?? RequestCount.Sum(samples.Select(sample => sample.Count)))

@@ -41,14 +41,19 @@ internal sealed class RequestCheckLoop(
         var command = new NodeCommand.ReadBackendTraffic([
             .. tasks.SelectMany(task => task.Observed.Addresses).Select(address => address.Address),
         ]);
-        var answers = (await nodeClient.CallAsync(nodeClient.ReadyNodes, command, ct)).Answers;
+        var (answers, failures) = await nodeClient.CallAsync(nodeClient.ReadyNodes, command, ct);
         var backends = answers
             .SelectMany(answer => answer.Item2, (answer, backend) => (Node: answer.Item1.Id, Traffic: backend))
             .ToLookup(pair => pair.Traffic.Address);
         foreach (var service in services)
         {
             var check = _watches[GetKey(service)]
-                .Add(Time.GetUtcNow(), tasks.Where(task => task.ServiceId == service.Id), backends);
+                .Add(
+                    Time.GetUtcNow(),
+                    tasks.FindAll(task => task.ServiceId == service.Id),
+                    backends,
+                    isIncomplete: failures.Count > 0
+                );
             if (check != service.RequestCheck)
                 await Store.UpdateAsync(tx => Put(tx, service.Id, check), ct);
         }
@@ -77,8 +82,9 @@ internal sealed class RequestCheckLoop(
 
         public RequestCheck Add(
             DateTimeOffset now,
-            IEnumerable<ServiceTask> tasks,
-            ILookup<string, (NodeId Node, BackendTraffic Traffic)> backends
+            List<ServiceTask> tasks,
+            ILookup<string, (NodeId Node, BackendTraffic Traffic)> backends,
+            bool isIncomplete
         )
         {
             var counts = (
@@ -91,14 +97,28 @@ internal sealed class RequestCheckLoop(
                     visitors.Item,
                     isNewTask: task.InServiceSince >= since
                 )
-                select (Group: task.Revision == service.Revision ? visitors.Index : (int?)null, Added: added)
-            ).ToLookup(count => count.Group, count => count.Added);
+                select (Key: (IsNew: task.Revision == service.Revision, visitors.Index), Added: added)
+            ).ToLookup(count => count.Key, count => count.Added);
+            var unanswered = tasks
+                .Where(task => task.Revision == service.Revision)
+                .Select(task => task.Observed.Addresses.SelectMany(address => backends[address.Address]).ToList())
+                .Where(ports => !ports.Exists(port => port.Traffic.HasAnswered))
+                .Sum(ports => ports.Sum(port => port.Traffic.Connections));
             _judge.Add(
-                now,
-                [.. Enumerable.Range(0, BackendTraffic.VisitorGroups).Select(group => RequestCount.Sum(counts[group]))],
-                RequestCount.Sum(counts[null])
+                new(now, SumGroups(isNew: true), SumGroups(isNew: false))
+                {
+                    Unanswered = unanswered,
+                    IsIncomplete = isIncomplete,
+                }
             );
             return _judge.Check;
+
+            List<RequestCount> SumGroups(bool isNew) =>
+                [
+                    .. Enumerable
+                        .Range(0, BackendTraffic.VisitorGroups)
+                        .Select(group => RequestCount.Sum(counts[(isNew, group)])),
+                ];
         }
 
         private RequestCount Advance((NodeId, TaskId, int, int) key, RequestCount total, bool isNewTask)

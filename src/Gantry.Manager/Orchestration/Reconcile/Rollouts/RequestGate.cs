@@ -9,7 +9,6 @@ namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
 /// </summary>
 internal static class RequestGate
 {
-    private static readonly TimeSpan MaxErrorWait = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan MaxFirstRequestWait = TimeSpan.FromSeconds(1);
 
     /// <summary>Whether the old tasks must stay, and the update must not end.</summary>
@@ -17,12 +16,16 @@ internal static class RequestGate
     {
         if (context.IsPlan || RequestLimit.Find(service) is not { } limit)
             return false;
-        return IsAhead(context, service, RequestLimit.FindCheck(service)?.ErrorsSince + MaxErrorWait)
+        return AwaitsVerdict(context, service)
             || (
                 limit.Watch is { } watch
                 && IsAhead(context, service, RequestLimit.FindServingSince(context.Tx.State, service) + watch)
             );
     }
+
+    /// <summary>Whether the new tasks are suspected of failing, so that no further ones may start.</summary>
+    public static bool AwaitsVerdict(ReconcileContext context, Service service) =>
+        !context.IsPlan && IsAhead(context, service, RequestLimit.FindCheck(service)?.HoldsUntil);
 
     /// <summary>Whether the deployment must not report its success yet.</summary>
     public static bool AwaitsFirstRequests(ReconcileContext context, Service service) =>
