@@ -97,6 +97,7 @@ internal sealed record NodeAssignments(
             PlainNetworks = stack?.PlainNetworks,
             AwaitsStartApproval = AwaitsStartApproval(state, task, service),
             StartTimeout = FindStartTimeout(task, service),
+            RoutePort = service?.FileSpec.Ingress.FirstOrDefault(route => route.Port > 0)?.Port,
             KeepsAnonymousVolumes = task.Run is null,
             NeedsExclusiveStorage = service is not null && StorageSharing.NeedsHandover(service),
             DrainFor = GetDrainTimeout(state, task, service),
@@ -385,7 +386,7 @@ internal sealed record NodeAssignments(
             .SequenceEqual(task.Container.Mounts.Select(m => (m.Tree, m.Delivery?.Number)))
         || reported.Image != task.Image
         || reported.StopAfter != task.StopAfter
-        || reported.StartTimeout != task.StartTimeout
+        || (reported.StartTimeout, reported.RoutePort) != (task.StartTimeout, task.RoutePort)
         || (reported.LocalRestartPolicy, reported.RestartVerdict) != (task.LocalRestartPolicy, task.RestartVerdict)
         || !RestartRules.AreEqual(reported.RestartRules, task.RestartRules)
         || reported.AwaitsStartApproval != task.AwaitsStartApproval

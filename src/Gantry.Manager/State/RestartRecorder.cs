@@ -32,15 +32,19 @@ internal static class RestartRecorder
 
         if (task.Observed.RestartRequestedAt is null)
             task = task with { RestartVerdict = null };
-        if (
-            (task.IsInService && task.InServiceSince is null)
-            || (task.Observed.IsReady && task.RestartedAt > task.InServiceSince)
-        )
+        if (BeginsService(before, task))
             task = task with { InServiceSince = now };
         if (task.Observed.IsReady)
             return task with { OutOfServiceSince = null };
         return before.Observed.IsReady && !task.HasEnded ? task with { OutOfServiceSince = now } : task;
     }
+
+    // A program that has only now opened its port has proved nothing yet.
+    private static bool BeginsService(ServiceTask before, ServiceTask task) =>
+        (
+            task.IsInService
+            && (task.InServiceSince is null || (before.Observed.IsPortClosed && !task.Observed.IsPortClosed))
+        ) || (task.Observed.IsReady && task.RestartedAt > task.InServiceSince);
 
     private static IReadOnlyList<TaskAddress>? FindReservedAddresses(ServiceTask before, ServiceTask task) =>
         task.Observed.HasExited ? before.ReservedAddresses ?? before.Observed.Addresses : null;

@@ -36,6 +36,10 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsInterrupted { get; init; }
 
+    /// <summary>The engine has stopped all its containers since the start of this one, as at a reboot.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool EndedWithEngine { get; init; }
+
     /// <summary>Null if the worker has never restarted the container.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public LocalRestartStatus? LocalRestarts { get; init; }
@@ -48,6 +52,10 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
 
     /// <summary>Whether the node's port rules route to the task. False for a task without published ports.</summary>
     public bool IsPublished { get; init; }
+
+    /// <summary>It runs, and has not listened on the port of its route yet.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPortClosed { get; init; }
 
     /// <summary>
     /// Its processes are frozen, by <c>docker pause</c> or for a volume backup: clients that reach it wait.

@@ -54,7 +54,7 @@ public sealed record ServiceTask(
     /// </summary>
     public bool IsCrashLooping { get; init; }
 
-    /// <summary>When the manager first saw it in service, or again after a restart in place, on the manager's clock.</summary>
+    /// <summary>When the manager first saw it in service, or again after a restart in place or when its port opened, on the manager's clock.</summary>
     public DateTimeOffset? InServiceSince { get; init; }
 
     /// <summary>When the manager saw it exit or turn unhealthy. Null before that, and once it is ready again.</summary>

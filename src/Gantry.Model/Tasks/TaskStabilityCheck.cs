@@ -30,6 +30,9 @@ public static class TaskStabilityCheck
                 ? TimeSpan.Zero
                 : (task.OutOfServiceSince ?? task.EndedAt) - task.InServiceSince ?? TimeSpan.Zero;
 
+        /// <summary>Whether it was restarted in place after a failure, and not only after an interruption such as a reboot.</summary>
+        public bool HasFailedBefore => task.Restarts?.Any(restart => !restart.IsInterruption) == true;
+
         /// <summary>The process before the last restart in place, as if the task had ended with it. Null: there was none.</summary>
         public ServiceTask? PreviousRun =>
             task.Observed.LocalRestarts is { } last

@@ -36,7 +36,8 @@ internal sealed class LinuxHostNetwork(TimeProvider time, ILoggerFactory logs) :
 
     public int CountConnections(int pid) => InboundConnectionCounter.Count(pid);
 
-    public bool IsListening(int pid) => InboundConnectionCounter.ListPorts(pid).Count > 0;
+    public bool IsListening(int pid, int? port) =>
+        InboundConnectionCounter.ListPorts(pid).Any(open => open == (port ?? open));
 
     public Task<bool> AnswersHttpAsync(int pid, string address, IReadOnlyList<int> served, CancellationToken ct) =>
         HttpLivenessProbe.AnswersAsync(address, InboundConnectionCounter.ListPorts(pid), served, time, ct);

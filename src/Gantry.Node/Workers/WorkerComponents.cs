@@ -151,7 +151,7 @@ internal sealed class WorkerComponents : IDisposable
             images,
             networks,
             volumes,
-            new ProbeRunner(engine, time) { IsListening = network.IsListening },
+            new ProbeRunner(engine, time) { IsListening = pid => network.IsListening(pid, port: null) },
             new TaskStatusOutbox(),
             new ConcurrencyGate(StartsPerCore * Environment.ProcessorCount),
             Identity
@@ -191,6 +191,7 @@ internal sealed class WorkerComponents : IDisposable
             HasProcess = container => usageReader.IsRunning(container.Pid, container.Id),
             WhenProcessEnds = platform.Process.WatchExit,
             ConnectionsOf = network.CountConnections,
+            IsListening = network.IsListening,
             ForgetConnections = network.ForgetEndedConnections,
         };
         Tasks = new NodeTaskReconciler(_context, Routes.Follow, time, logs.CreateLogger<NodeTaskReconciler>());
@@ -235,7 +236,7 @@ internal sealed class WorkerComponents : IDisposable
         var logStream = new TaskLogStream(_context, Tasks, keptLogs, time);
         commands.AddStream<NodeCommand.ReadLogs>(logStream.RunAsync);
         commands.AddStream<NodeCommand.ReadKeptLogs>(logStream.RunAsync);
-        commands.AddStream<NodeCommand.Exec>(new ExecStream(_context, Tasks).RunAsync);
+        commands.AddStream<NodeCommand.Exec>(new ExecStream(_context, Tasks, time).RunAsync);
         commands.Add<NodeCommand.ReadTaskUsage, IReadOnlyList<TaskResourceUsage>>(
             (_, _) => Task.FromResult(usage.Read(Identity.Name))
         );

@@ -33,8 +33,9 @@ internal interface IHostNetwork
     /// <summary>Counts the connections that others have open to the container of this process.</summary>
     int CountConnections(int pid);
 
-    /// <summary>Whether the container of this process listens on a TCP port.</summary>
-    bool IsListening(int pid);
+    /// <summary>Whether the container of this process listens on a TCP port that others can reach.</summary>
+    /// <param name="port">Null for any.</param>
+    bool IsListening(int pid, int? port);
 
     /// <summary>Whether the container with this first process and address is a web server that still answers.</summary>
     /// <param name="served">The ports that clients are known to use.</param>

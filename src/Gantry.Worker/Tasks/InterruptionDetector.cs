@@ -16,13 +16,18 @@ internal sealed class InterruptionDetector(IEngine engine, TimeProvider time)
 
     public void RecordRestart() => _isSignalled = false;
 
-    public async Task<bool> IsInterruptedAsync(ObservedTaskContainer container, CancellationToken ct) =>
-        container is { Phase: ContainerPhase.Exited, ExitCode: 0 }
-        && (_isSignalled || await HasEngineRestartedAsync(container, ct));
-
-    /// <summary>Whether the engine has stopped all its containers since the start of this one, as at a reboot.</summary>
-    public async Task<bool> HasEngineRestartedAsync(ObservedTaskContainer container, CancellationToken ct) =>
-        await FindEngineStartAsync(ct) > container.StartedAt;
+    /// <summary>Adds to an exited container whether something else has stopped it.</summary>
+    public async Task<ObservedTaskContainer> DescribeAsync(ObservedTaskContainer container, CancellationToken ct)
+    {
+        if (container.Phase != ContainerPhase.Exited)
+            return container;
+        var endedWithEngine = await FindEngineStartAsync(ct) > container.StartedAt;
+        return container with
+        {
+            EndedWithEngine = endedWithEngine,
+            IsInterrupted = container.ExitCode == 0 && (_isSignalled || endedWithEngine),
+        };
+    }
 
     // Events do not survive a restart of the engine. It creates its default network anew, unless containers kept running.
     private async Task<DateTimeOffset?> FindEngineStartAsync(CancellationToken ct)

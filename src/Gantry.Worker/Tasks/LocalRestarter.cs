@@ -203,18 +203,12 @@ internal sealed partial class LocalRestarter
     /// <summary>Plans the restart of the exited container, if its policy allows one.</summary>
     /// <param name="exit">The description of the exit.</param>
     /// <returns>Why it is restarted, for display; null if it is not.</returns>
-    public async Task<string?> PlanAsync(
-        AssignedTask task,
-        ObservedTaskContainer exited,
-        string exit,
-        CancellationToken ct
-    )
+    public string? TryPlan(AssignedTask task, ObservedTaskContainer exited, string exit)
     {
         if (!Covers(task, exited))
             return null;
-        var hasEngineRestarted = await Interruption.HasEngineRestartedAsync(exited, ct);
-        var reason = hasEngineRestarted ? "Docker or the machine was restarted." : _stop?.Reason ?? exit;
-        var isFailure = !hasEngineRestarted && (_stop?.IsFailure ?? !exited.IsInterrupted);
+        var reason = exited.EndedWithEngine ? "Docker or the machine was restarted." : _stop?.Reason ?? exit;
+        var isFailure = !exited.EndedWithEngine && (_stop?.IsFailure ?? !exited.IsInterrupted);
         Plan(task, exited, reason, isFailure);
         return IsPlanned ? reason : null;
     }

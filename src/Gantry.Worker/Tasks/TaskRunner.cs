@@ -41,6 +41,7 @@ internal sealed partial class TaskRunner(
         isAdopted: container is { Phase: ContainerPhase.Running }
     );
     private readonly ClientAttachGate _client = new(time);
+    private readonly RoutePortMonitor _port = new(context, time);
     private volatile AssignedTask _desired = task;
     private volatile bool _isStale = container is not null and not { Phase: ContainerPhase.Created };
     private volatile bool _isProcessUnsure;
@@ -177,14 +178,19 @@ internal sealed partial class TaskRunner(
         }
     }
 
-    private Task WaitAsync(CancellationToken ct)
+    private Task WaitAsync(CancellationToken ct) =>
+        new[] { FindWaitLimit(), IsActive ? _port.Interval : null }.Min() is { } limit
+            ? _wake.ConsumeAsync(limit, time, ct)
+            : _wake.ConsumeAsync(ct);
+
+    private TimeSpan? FindWaitLimit()
     {
         if (IsActive && _restarter.RemainingDelay is { Ticks: > 0 } delay && delay < RetryBackoff.Initial)
-            return _wake.ConsumeAsync(delay + TimeSpan.FromMilliseconds(1), time, ct);
+            return delay + TimeSpan.FromMilliseconds(1);
         var changesWithTime = _client.IsHolding || (IsActive && (_probes.IsDeferringFailure || _restarter.IsRequested));
         if (changesWithTime)
-            return _wake.ConsumeAsync(RetryBackoff.Initial, time, ct);
-        return _restarter.HasUnsavedChanges ? _wake.ConsumeAsync(RetryBackoff.Max, time, ct) : _wake.ConsumeAsync(ct);
+            return RetryBackoff.Initial;
+        return _restarter.HasUnsavedChanges ? RetryBackoff.Max : null;
     }
 
     /// <param name="lease">The start turn of a container that was just created; null if none is held.</param>
@@ -264,7 +270,7 @@ internal sealed partial class TaskRunner(
     {
         if (!_restarter.IsPlanned)
         {
-            var reason = await _restarter.PlanAsync(_desired, exited, exit.Message, ct);
+            var reason = _restarter.TryPlan(_desired, exited, exit.Message);
             _observed = exited.Describe(_observed) with { LocalRestarts = _restarter.Status };
             if (reason is not null)
                 ReportExit(reason);
@@ -427,7 +433,7 @@ internal sealed partial class TaskRunner(
         {
             var found = ObservedTaskContainer.From(await context.Engine.Containers.InspectAsync(ContainerKey, ct));
             if (_desired.Desired == DesiredTaskState.Running && !_observed.State.IsTerminal())
-                found = found with { IsInterrupted = await Interruption.IsInterruptedAsync(found, ct) };
+                found = await Interruption.DescribeAsync(found, ct);
             Observe(found);
         }
         catch (EngineException ex) when (ex.IsNotFound)
@@ -675,6 +681,7 @@ internal sealed partial class TaskRunner(
         {
             Health = GetHealthToReport(health.Health, view),
             IsHealthProvisional = _probes.IsProvisional,
+            IsPortClosed = _port.CheckClosed(_desired, view),
             HealthOutput = health.Output ?? observed.HealthOutput,
             IsPublished = context.Published.Contains(view.Addresses) ?? _desired.Observed == TaskState.Running,
         };

@@ -96,6 +96,36 @@ public sealed class RestartTests
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_restart_of_Docker_or_the_machine_does_not_roll_a_release_back(bool isReboot)
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", "services: {web: {image: 'sim:v1'}}");
+        await cluster.DeployAsync(
+            "shop",
+            "services: {web: {image: 'sim:v2', deploy: {update_config: {monitor: 5m}}}}",
+            "--detach"
+        );
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        if (isReboot)
+        {
+            cluster["one"].PowerOff();
+            await cluster["one"].StartAsync();
+        }
+        else
+        {
+            await cluster["one"].RestartEngineAsync();
+        }
+
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(6));
+        Assert.Equal("sim:v2", Assert.Single(await cluster.ListAsync<ServiceItem>("service ls")).Spec.Container.Image);
+        Assert.Empty(await cluster.ListConditionsAsync());
+        Assert.Single(cluster.RunningContainers());
+    }
+
     [Fact]
     public async Task Restarts_of_Docker_are_no_frequent_failures()
     {

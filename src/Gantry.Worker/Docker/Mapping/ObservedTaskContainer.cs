@@ -20,6 +20,9 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
     /// <inheritdoc cref="ObservedTaskStatus.IsInterrupted"/>
     public bool IsInterrupted { get; init; }
 
+    /// <inheritdoc cref="ObservedTaskStatus.EndedWithEngine"/>
+    public bool EndedWithEngine { get; init; }
+
     /// <summary>Why the container's start failed; null if it did not fail.</summary>
     public string? Error { get; init; }
 
@@ -94,6 +97,7 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
             ExitCode = Phase == ContainerPhase.Exited ? ExitCode : null,
             OomKilled = OomKilled,
             IsInterrupted = IsInterrupted,
+            EndedWithEngine = EndedWithEngine,
             IsPaused = IsPaused,
             Addresses = Addresses,
         };

@@ -25,6 +25,9 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
 
     public bool AreContainersListening { get; set; } = true;
 
+    /// <summary>The PIDs of single containers that do not listen.</summary>
+    public ConcurrentDictionary<int, bool> ClosedProcesses { get; } = [];
+
     public bool DoContainersAnswerHttp { get; set; }
 
     /// <summary>Why the mesh cannot be set up; null if it can.</summary>
@@ -73,7 +76,7 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
 
     public int CountConnections(int pid) => Connections;
 
-    public bool IsListening(int pid) => AreContainersListening;
+    public bool IsListening(int pid, int? port) => AreContainersListening && !ClosedProcesses.ContainsKey(pid);
 
     public Task<bool> AnswersHttpAsync(int pid, string container, IReadOnlyList<int> served, CancellationToken ct) =>
         Task.FromResult(DoContainersAnswerHttp);

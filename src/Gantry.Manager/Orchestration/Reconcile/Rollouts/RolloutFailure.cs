@@ -104,7 +104,7 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
     // Earlier failures do not count: the revision may have run before, or is being retried.
     private static ServiceTask? FindFailedTask(Service service, SlotTasks slot, StartupFailureJudge judge) =>
         slot
-            .Tasks.Select(t => t.HasFailed ? t : t.PreviousRun ?? t)
+            .Tasks.Select(t => !t.HasFailed && t.HasFailedBefore ? t.PreviousRun ?? t : t)
             .FirstOrDefault(t =>
                 t.Revision == service.Revision
                 && t.CreatedAt >= service.UpdatedAt
@@ -132,7 +132,10 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
         if (
             context.IsPlan
             || rollout.ProgressAt is not { } progressAt
-            || slots.Select(s => s.FindCurrent(service.Revision)).FirstOrDefault(t => t is { IsInService: false })
+            || slots
+                .Select(s => s.FindCurrent(service.Revision))
+                .OfType<ServiceTask>()
+                .FirstOrDefault(t => !t.IsInService || RolloutReconciler.AwaitsPort(context, t))
                 is not { } stuck
         )
             return null;
@@ -147,9 +150,12 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
             return null;
         }
 
+        var reason = stuck.IsInService
+            ? "it does not listen on the port of its route. Check the port, and that the program listens on all addresses"
+            : stuck.Observed.Reason.TrimEnd('.');
         return new RolloutFailure(
             stuck,
-            $"{stuck.Name} was not ready within {service.Release.EffectiveDeadline.TotalSeconds:0} s: {stuck.Observed.Reason.TrimEnd('.')}."
+            $"{stuck.Name} was not ready within {service.Release.EffectiveDeadline.TotalSeconds:0} s: {reason}."
         );
     }
 }

@@ -233,7 +233,7 @@ internal static class RolloutReconciler
             service.Release.Strategy == ReleaseStrategy.BlueGreen
                 ? int.MaxValue
                 : Math.Max(context.SlotsAtATime(slots.Count), DisruptionBudget.GetMaxUnavailable(service));
-        var (underWay, canBegin) = (0, IsDelayOver(context, service, slots));
+        var (underWay, canBegin) = (0, CanBeginSlot(context, service, slots));
         var trusted = CountTrustedSlots(context, service, slots, max);
         var judge = new StartupFailureJudge(context, service, service.UpdatedAt);
         foreach (var (index, slot) in slots.Index().TakeWhile(_ => underWay < max && !context.Tx.IsFull))
@@ -326,7 +326,12 @@ internal static class RolloutReconciler
     /// </summary>
     private static bool IsSettled(ReconcileContext context, Service service, ServiceTask next, bool isTrusted) =>
         IsStable(context, next, TaskStabilityCheck.MinStableTime)
-        || (isTrusted && next.IsInService && !StartFirstPolicy.ShouldStartFirst(context.Tx.State, service, next));
+        || (
+            isTrusted
+            && next.IsInService
+            && !AwaitsPort(context, next)
+            && !StartFirstPolicy.ShouldStartFirst(context.Tx.State, service, next)
+        );
 
     // A new task that ended beside the old one is restarted like any other task: after its back-off, and as often as
     // the file allows.
@@ -389,15 +394,30 @@ internal static class RolloutReconciler
         return false;
     }
 
+    /// <summary>
+    /// Whether a task does not listen on the port of its route yet, while one of another revision does. A route that is
+    /// wrong for both holds nothing up.
+    /// </summary>
+    public static bool AwaitsPort(ReconcileContext context, ServiceTask task) =>
+        task is { IsInService: true, Observed.IsPortClosed: true }
+        && context
+            .Tx.State.GetTasks(task.ServiceId)
+            .Any(other =>
+                other.Revision != task.Revision && other is { IsInService: true, Observed.IsPortClosed: false }
+            );
+
     public static bool IsStable(ReconcileContext context, ServiceTask task, TimeSpan after)
     {
-        if (task.GetStableTime(after) is not { } stableAt)
+        if (task.GetStableTime(after) is not { } stableAt || AwaitsPort(context, task))
             return false;
         if (stableAt <= context.Now)
             return true;
         context.Schedule.Schedule(task.ServiceId, stableAt);
         return false;
     }
+
+    private static bool CanBeginSlot(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots) =>
+        IsDelayOver(context, service, slots) && !RequestGate.AwaitsVerdict(context, service);
 
     /// <summary>
     /// Whether the pause after the last replaced slot is over. A plan does not wait: no time passes in it.

@@ -32,6 +32,10 @@ internal sealed class StartupFailureJudge(ReconcileContext context, Service serv
         if (task is { State: TaskState.Rejected, Slot: > 0 })
             return task.RestartCount < Math.Min(AllowedFailures, context.NodesFor(service).Count) - 1;
 
+        // A version that brings down its machine again and again has failed all the same.
+        if (task.Observed.EndedWithEngine && task.RestartCount < AllowedFailures - 1)
+            return true;
+
         // A container that could not be created or started has not looked for another service.
         if (task.Observed.StartedAt is null || task.Observed.OomKilled)
             return false;

@@ -5,7 +5,7 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
 
-/// <summary>Describes what a task that is assigned to a node but not yet running is doing.</summary>
+/// <summary>Describes what a task that is assigned to a node but does not serve yet is doing.</summary>
 internal static class TaskStartupStatusFormatter
 {
     /// <summary>Most tasks are running by then, and a deployment that goes well needs no message.</summary>
@@ -23,6 +23,7 @@ internal static class TaskStartupStatusFormatter
             && (
                 t.State is TaskState.Assigned or TaskState.Preparing
                 || t is { State: TaskState.Starting, Desired: DesiredTaskState.Running }
+                || RolloutReconciler.AwaitsPort(context, t)
             )
         );
         if (starting is not { NodeId: { } id } || context.Tx.State.Find(id) is not { } node)
@@ -41,6 +42,9 @@ internal static class TaskStartupStatusFormatter
     {
         if (node.State != NodeState.Ready)
             return $"its node {node.Name} is unreachable";
+
+        if (task.Observed.IsPortClosed)
+            return "it does not listen on the port of its route yet";
 
         // The progress changes many times a second, and is shown by the task itself.
         if (task.Observed.PullingSince is { } since)

@@ -1,0 +1,84 @@
+using Gantry.Cli.Output;
+using Gantry.Tests.Cluster.Simulation;
+
+namespace Gantry.Tests.Cluster;
+
+/// <summary>Releases of a service that has a route and no health check, and whose program listens late.</summary>
+[Collection(nameof(InProcess))]
+public sealed class RoutePortTests
+{
+    [Theory]
+    [InlineData("", "", "1 old, 1 slow, 2 old, 3 old")]
+    [InlineData("strategy: blue-green, keep_old: 1s", "", "1 old, 1 slow, 2 old, 2 slow, 3 old, 3 slow")]
+    [InlineData("", "update_config: {order: stop-first}", "1 slow, 2 old, 3 old")]
+    public async Task The_old_tasks_stay_until_the_new_ones_listen(string release, string deploy, string waiting)
+    {
+        await using var cluster = await StartAsync();
+        await cluster.DeployAsync("shop", Compose("old", release, deploy));
+
+        await cluster.DeployAsync("shop", Compose("slow", release, deploy), "--detach");
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(waiting.Split(", "), cluster.ListVersions());
+        Assert.Contains(
+            "does not listen",
+            (await cluster.RunAsync("deployment inspect shop")).Out,
+            StringComparison.Ordinal
+        );
+        cluster.Stepped += cluster["one"].Kernel.ClosedProcesses.Clear;
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(["1 slow", "2 slow", "3 slow"], cluster.ListVersions());
+    }
+
+    [Fact]
+    public async Task A_rollback_waits_for_the_port_too()
+    {
+        await using var cluster = await StartAsync();
+        await cluster.DeployAsync("shop", Compose("slow"));
+        await cluster.DeployAsync("shop", Compose("new"));
+
+        await cluster.RunAsync("stack rollback shop --yes --detach");
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(["1 new", "1 slow", "2 new", "3 new"], cluster.ListVersions());
+    }
+
+    [Fact]
+    public async Task A_version_that_never_listens_is_rolled_back_unless_the_old_one_does_not_either()
+    {
+        await using var cluster = await StartAsync();
+        await cluster.DeployAsync("shop", Compose("slow"));
+        await cluster.DeployAsync("shop", Compose("slower"));
+        await cluster.DeployAsync("shop", Compose("good"));
+
+        var failed = await cluster.DeployAsync(
+            "shop",
+            Compose("slow", "progress_deadline: 1m"),
+            exitCode: ExitCode.DeploymentFailed
+        );
+
+        Assert.Contains("does not listen on the port of its route", failed.Error, StringComparison.Ordinal);
+        Assert.Equal(["1 good", "2 good", "3 good"], cluster.ListVersions());
+    }
+
+    private static async Task<TestCluster> StartAsync()
+    {
+        var cluster = await TestCluster.StartAsync();
+        cluster.StartedOrEnded += container =>
+        {
+            if (container.IsRunning && container.GetVariable("VERSION") is "slow" or "slower")
+                container.Node.Kernel.ClosedProcesses[container.Details.State.Pid] = true;
+        };
+        return cluster;
+    }
+
+    private static string Compose(string version, string release = "", string deploy = "") =>
+        $$"""
+            services:
+              web:
+                image: sim:runs
+                environment: {VERSION: {{version}} }
+                deploy: {replicas: 3, {{deploy}} }
+                x-gantry: {ingress: {host: shop.test, port: 80}, release: { {{release}} } }
+            """;
+}
