@@ -157,7 +157,7 @@ internal sealed class ProjectTreeCache(string folder, Func<CancellationToken, Ta
             writer.Create(entry);
             foreach (var (index, chunk) in file.Chunks.Index())
             {
-                var content = await read(chunk, new ChunkLocation(Path.Combine(parent, entry.Path), index));
+                var content = await read(chunk, new ChunkLocation(Path.Combine(parent, ContentName, file.Path), index));
                 if (
                     ProjectFile.ComputeDigest(content) != chunk
                     || (index < file.Chunks.Count - 1 && content.Length != ProjectFile.ChunkBytes)
