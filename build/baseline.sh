@@ -6,13 +6,13 @@ baseline_benchmarks='summary|ingress|backup|log-search|log-update'
 # prepare_baseline [BENCHMARK...]: builds it once, if one of the benchmarks needs it. That takes about ten minutes.
 prepare_baseline() {
   [ $# = 0 ] || [[ " $* " =~ \ ($baseline_benchmarks)\  ]] || return 0
-  export GANTRY_BASELINE="$cache/baseline/$baseline_commit/gantry"
-  [ ! -x "$GANTRY_BASELINE" ] || return 0
+  export BASELINE_BINARY="$cache/baseline/$baseline_commit/gantry"
+  [ ! -x "$BASELINE_BINARY" ] || return 0
   say "building $baseline_commit, to compare with it"
   local checkout="$cache/baseline/checkout"
   rm -rf "$checkout"
   git clone --quiet --no-checkout . "$checkout"
   git -C "$checkout" checkout --quiet "$baseline_commit"
-  (cd "$checkout" && publish_binary "$(dirname "$GANTRY_BASELINE")" "$own_arch" -p:BuildWebUi=false -p:RunAnalyzers=false)
+  (cd "$checkout" && publish_binary "$(dirname "$BASELINE_BINARY")" "$own_arch" -p:BuildWebUi=false -p:RunAnalyzers=false)
   rm -rf "$checkout"
 }

@@ -9,6 +9,6 @@ internal sealed record BenchmarkRun(string Binary, TimeProvider Time)
 
     /// <summary>Path of the binary of that commit.</summary>
     public static string Baseline =>
-        Environment.GetEnvironmentVariable("GANTRY_BASELINE")
-        ?? throw new InvalidOperationException("GANTRY_BASELINE is not set. Add this benchmark to build/baseline.sh.");
+        Environment.GetEnvironmentVariable("BASELINE_BINARY")
+        ?? throw new InvalidOperationException("BASELINE_BINARY is not set. Add this benchmark to build/baseline.sh.");
 }
