@@ -80,7 +80,7 @@ public sealed class JudgedReleaseTests(SharedServer shared) : IClassFixture<Shar
         await WaitForAsync($"gantry deployment ls -o json | grep 'promote {_stack}'");
 
         await shared.Process.RunScriptAsync(
-            $"for id in $(docker ps -q -f name={_stack}); do docker exec $id sh -c '[ ! -e /canary ] || echo 500 >/status'; done",
+            $"for id in $(docker ps -q -f name={_stack}); do docker exec $id sh -c '[ ! -e /canary ] || echo 500 >/status' || true; done",
             Ct
         );
 
