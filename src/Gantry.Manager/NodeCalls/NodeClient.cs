@@ -85,10 +85,14 @@ internal sealed class NodeClient(
         return results;
     }
 
-    /// <summary>Calls one ready node. Waits briefly for one, because a server that has just started has none.</summary>
+    /// <summary>Waits briefly until a node is ready, because a server that has just started has none.</summary>
+    public Task WaitForReadyNodeAsync(CancellationToken ct) =>
+        store.TryWaitUntilAsync(_ => ReadyNodes.Any(), ConnectTimeout, time, ct);
+
+    /// <summary>Calls one ready node, after waiting briefly for one.</summary>
     public async Task<T> CallAnyAsync<T>(NodeCommand<T> command, CancellationToken ct)
     {
-        await store.TryWaitUntilAsync(_ => ReadyNodes.Any(), ConnectTimeout, time, ct);
+        await WaitForReadyNodeAsync(ct);
         var node = ReadyNodes.FirstOrDefault()
             ?? throw new NodeOperationException("No node is ready. Run 'gantry node ls' to see why.")
             {

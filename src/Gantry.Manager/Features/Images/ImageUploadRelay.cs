@@ -60,6 +60,7 @@ internal sealed class ImageUploadRelay(
     {
         var unnamed = requested is null ? null : http.Caller.CheckImageName(requested);
         var name = unnamed is null ? requested : null;
+        await nodeClient.WaitForReadyNodeAsync(ct);
         var node = http.GetQueryText("node") is { } wanted
             ? store.Current.ResolveNode(wanted)
             : Choose(store.Current, http.GetQueryText("id"));
