@@ -112,7 +112,8 @@ internal sealed class IdleDetector : IDisposable
                 from thread in Directory.GetDirectories(ThreadsFolder)
                 from child in File.ReadAllText($"{thread}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries)
                 let fields = File.ReadAllText($"/proc/{child}/stat").Split(' ')
-                where fields[1] is "(restic)" or "(git)" or "(sh)" or "(sops)" or "(unshare)"
+                // A child has the name of the thread that starts it, until it has loaded its program.
+                where fields[1] is "(restic)" or "(git)" or "(sh)" or "(sops)" or "(unshare)" or "(.NET"
                 select $"{child} {(fields[2] == "S" ? "" : TimeProvider.System.GetTimestamp())} {fields[13]} {fields[14]} "
             );
             if (usage != _children.Usage)
