@@ -33,9 +33,6 @@ public sealed record ServiceTask(
     /// <summary>The number of the task's <see cref="Jobs.JobRun"/>; null if its service is not a job.</summary>
     public int? Run { get; init; }
 
-    /// <summary>The deployment that created it; null when it replaced a failed task.</summary>
-    public DeploymentId? DeploymentId { get; init; }
-
     /// <summary>
     /// The scheduler does not place it before this time: crash-loop back-off, limited to the maximum after a clock
     /// jump.
