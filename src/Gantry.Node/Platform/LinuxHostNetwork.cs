@@ -24,7 +24,7 @@ internal sealed class LinuxHostNetwork(TimeProvider time, ILoggerFactory logs) :
     public Task<WireGuardKey?> LoadMeshKeyAsync(string folder, int port, CancellationToken ct) =>
         WireGuardKey.LoadAsync(folder, port, ct);
 
-    public IMeshInterface CreateMeshInterface(string name, WireGuardKey? key) => new MeshInterface(name, key);
+    public IMeshInterface CreateMeshInterface(string name, WireGuardKey? key) => new MeshInterface(name, key, time);
 
     public void ServeDns(DnsServer server, IReadOnlySet<IPEndPoint> addresses) => server.Listen(addresses);
 

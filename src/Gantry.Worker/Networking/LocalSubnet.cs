@@ -15,11 +15,15 @@ internal sealed record LocalSubnet(string Interface, IPNetwork Range)
 
     /// <summary>Reads the IPv4 ranges.</summary>
     /// <exception cref="NetworkingException">The routes cannot be read.</exception>
-    public static IReadOnlyList<LocalSubnet> ReadAll()
+    public static IReadOnlyList<LocalSubnet> ReadAll() => Parse(ReadRoutes());
+
+    /// <summary>Reads the kernel's main table of IPv4 routes, as text.</summary>
+    /// <inheritdoc cref="ReadAll" path="/exception"/>
+    public static string ReadRoutes()
     {
         try
         {
-            return Parse(File.ReadAllText(RoutesFile));
+            return File.ReadAllText(RoutesFile);
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {

@@ -92,7 +92,7 @@ internal static class WorkerUninstallCommand
                     NullLogger<ProvisionedServices>.Instance
                 );
                 await provisioned.StopAllAsync(ct);
-                await new MeshInterface(meshName, key: null).RemoveAsync(ct);
+                await new MeshInterface(meshName, key: null, TimeProvider.System).RemoveAsync(ct);
                 TaskSecretFiles.RemoveFolder(TaskSecretFiles.GetFolder(firstId));
                 if (MachineMemory.CreateFolder("/", node.ClusterId, address) is { } memory)
                     Directory.Delete(memory, recursive: true);

@@ -30,6 +30,18 @@ public sealed class MeshMtuTests
         Assert.Equal(DoctorCheckResult.Pass, await CheckAsync(cluster));
     }
 
+    [Fact]
+    public async Task A_cluster_whose_nodes_ping_each_other_in_turn_finds_a_path_that_has_narrowed()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 7);
+        await cluster.AdvanceAsync(Search);
+
+        cluster["one"].Kernel.PathLimits["seven"] = 1300;
+        await cluster.AdvanceAsync(Search);
+
+        Assert.Equal(1296, cluster["one"].Kernel.Mtu);
+    }
+
     [Theory]
     [InlineData("wireguard", 900)]
     [InlineData("off", 1300)]

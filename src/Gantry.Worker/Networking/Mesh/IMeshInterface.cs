@@ -29,9 +29,10 @@ internal interface IMeshInterface
     /// <exception cref="NetworkingException">The interface is gone.</exception>
     Task SetMtuAsync(int bytes, CancellationToken ct);
 
-    /// <summary>Sends one packet of this size at once, without fragments, and returns whether the node answers.</summary>
-    Task<bool> PingAsync(MeshNode node, int bytes, TimeSpan timeout, CancellationToken ct);
+    /// <summary>Sends one packet of this size at once, without fragments, and waits for the answer.</summary>
+    /// <returns>The round trip in milliseconds; null if the node does not answer.</returns>
+    Task<double?> PingAsync(MeshNode node, int bytes, TimeSpan timeout, CancellationToken ct);
 
-    /// <summary>Measures the connection to each other node.</summary>
+    /// <summary>Reads the counters of the connection to each other node. Sends nothing.</summary>
     Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(AppliedMeshConfig mesh, CancellationToken ct);
 }

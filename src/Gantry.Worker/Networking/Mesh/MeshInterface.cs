@@ -12,7 +12,7 @@ namespace Gantry.Worker.Networking.Mesh;
 /// </summary>
 /// <param name="name">Unique on the machine, at most 15 characters.</param>
 /// <param name="key">Null if WireGuard is not installed.</param>
-internal sealed class MeshInterface(string name, WireGuardKey? key) : IMeshInterface
+internal sealed class MeshInterface(string name, WireGuardKey? key, TimeProvider time) : IMeshInterface
 {
     private const string Ip = "ip";
 
@@ -35,6 +35,11 @@ internal sealed class MeshInterface(string name, WireGuardKey? key) : IMeshInter
     /// <summary>Holds the node's own address where no interface of ours does.</summary>
     private const string Loopback = "lo";
 
+    /// <summary>How long a change that leaves the routes as they are, such as a removed peer, can stay unrepaired.</summary>
+    private static readonly TimeSpan ComparisonInterval = TimeSpan.FromSeconds(30);
+
+    private (MeshConfig Config, string Routes, long At)? _compared;
+
     // True at first: the previous process may have left the address behind.
     private bool _mayHaveLoopbackAddress = true;
     private MeshConfig? _encrypted;
@@ -50,18 +55,19 @@ internal sealed class MeshInterface(string name, WireGuardKey? key) : IMeshInter
 
     public async Task<bool> ApplyAsync(MeshConfig config, CancellationToken ct)
     {
-        if (!config.IsEncrypted)
-        {
-            await RemoveLinkAsync(ct);
-            _mayHaveLoopbackAddress = true;
-            return await ApplyRoutesAsync(config, Loopback, ct);
-        }
-
-        var isChanged = !Exists(name);
-        if (isChanged)
-            await RemoveLoopbackAddressAsync(ct);
-        isChanged |= await EncryptAsync(config, key ?? throw CreateNotInstalledError("the wg command is missing"), ct);
-        return await ApplyRoutesAsync(config, name, ct) || isChanged;
+        // The routes go when the interface, its address or its link goes. They can be read without starting a program.
+        var routes = LocalSubnet.ReadRoutes();
+        if (
+            _compared is { } last
+            && (last.Config, last.Routes) == (config, routes)
+            && time.GetElapsedTime(last.At) < ComparisonInterval
+        )
+            return false;
+        _compared = null;
+        if (await CompareAsync(config, ct))
+            return true;
+        _compared = (config, routes, time.GetTimestamp());
+        return false;
     }
 
     public async Task RemoveAsync(CancellationToken ct)
@@ -90,8 +96,24 @@ internal sealed class MeshInterface(string name, WireGuardKey? key) : IMeshInter
 
     public Task SetMtuAsync(int bytes, CancellationToken ct) => RunAsync(["link", "set", name, "mtu", $"{bytes}"], ct);
 
-    public async Task<bool> PingAsync(MeshNode node, int bytes, TimeSpan timeout, CancellationToken ct) =>
-        await MeshPeerReader.MeasureRoundTripAsync(node, bytes, timeout, ct) is not null;
+    public Task<double?> PingAsync(MeshNode node, int bytes, TimeSpan timeout, CancellationToken ct) =>
+        MeshPeerReader.MeasureRoundTripAsync(node, bytes, timeout, ct);
+
+    private async Task<bool> CompareAsync(MeshConfig config, CancellationToken ct)
+    {
+        if (!config.IsEncrypted)
+        {
+            await RemoveLinkAsync(ct);
+            _mayHaveLoopbackAddress = true;
+            return await ApplyRoutesAsync(config, Loopback, ct);
+        }
+
+        var isChanged = !Exists(name);
+        if (isChanged)
+            await RemoveLoopbackAddressAsync(ct);
+        isChanged |= await EncryptAsync(config, key ?? throw CreateNotInstalledError("the wg command is missing"), ct);
+        return await ApplyRoutesAsync(config, name, ct) || isChanged;
+    }
 
     private async Task RemoveLinkAsync(CancellationToken ct)
     {
@@ -194,10 +216,10 @@ internal sealed class MeshInterface(string name, WireGuardKey? key) : IMeshInter
             await RunAsync(["-4", "address", "flush", "dev", device, "label", label], ct);
         await RunAsync(["address", "replace", $"{config.Address}/32", "dev", device, "label", label], ct);
         await RunAsync(["link", "set", device, "up"], ct);
-        foreach (var route in ours.Except(desired))
-            await RunAsync(["route", "delete", .. route.Split(' ')], ct);
-        foreach (var route in desired)
-            await RunAsync(["route", "replace", .. route.Split(' ')], ct);
+        var changes = ours.Except(desired)
+            .Select(route => $"route delete {route}\n")
+            .Concat(desired.Except(ours).Select(route => $"route replace {route}\n"));
+        await RunAsync(["-batch", "-"], ct, string.Concat(changes));
         return true;
     }
 

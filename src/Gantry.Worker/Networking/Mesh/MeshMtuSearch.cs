@@ -19,25 +19,21 @@ internal sealed class MeshMtuSearch(IMeshInterface link, TimeProvider time)
     /// <summary>source: RFC 8899, PMTU_RAISE_TIMER</summary>
     private static readonly TimeSpan RaiseInterval = TimeSpan.FromMinutes(10);
 
+    private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(2);
+
     private long? _searchedAt;
     private int _turn;
     private int _maxMtu;
 
-    /// <summary>Reads the peers, and checks whether those that answer also get packets of the full size.</summary>
-    public async Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(AppliedMeshConfig mesh, CancellationToken ct) =>
-        await Task.WhenAll(
-            (await link.ReadPeersAsync(mesh, ct)).Select(async peer =>
-                peer with
-                {
-                    DropsLargePackets =
-                        peer.RoundTripMilliseconds is not null
-                        && await FindLargestAsync(mesh, peer, [peer.Mtu], ct) is null,
-                }
-            )
-        );
+    /// <summary>Pings the peers, and checks whether those that answer also get packets of the full size.</summary>
+    public async Task<IReadOnlyList<MeshPeer>> ProbeAsync(
+        AppliedMeshConfig mesh,
+        IEnumerable<MeshPeer> peers,
+        CancellationToken ct
+    ) => await Task.WhenAll(peers.Select(peer => ProbeAsync(mesh, peer, ct)));
 
     /// <summary>Lowers the MTU if a peer drops large packets, and tries a higher one from time to time.</summary>
-    /// <param name="peers">The result of <see cref="ReadPeersAsync"/>.</param>
+    /// <param name="peers">All peers, after they were probed.</param>
     /// <returns>The new MTU; null if it is unchanged.</returns>
     public async Task<int?> AdjustAsync(AppliedMeshConfig mesh, IReadOnlyList<MeshPeer> peers, CancellationToken ct)
     {
@@ -49,6 +45,16 @@ internal sealed class MeshMtuSearch(IMeshInterface link, TimeProvider time)
             return null;
         await link.SetMtuAsync(next, ct);
         return next;
+    }
+
+    private async Task<MeshPeer> ProbeAsync(AppliedMeshConfig mesh, MeshPeer peer, CancellationToken ct)
+    {
+        var roundTrip = await link.PingAsync(GetNode(mesh, peer), MeshPeerReader.SmallPacketBytes, PingTimeout, ct);
+        peer = peer with { RoundTripMilliseconds = roundTrip };
+        return peer with
+        {
+            DropsLargePackets = roundTrip is not null && await FindLargestAsync(mesh, peer, [peer.Mtu], ct) is null,
+        };
     }
 
     private async Task<int> SearchAsync(
@@ -111,13 +117,14 @@ internal sealed class MeshMtuSearch(IMeshInterface link, TimeProvider time)
         return passed == 0 ? null : sizes[passed - 1];
     }
 
-    private Task<bool> PingAsync(AppliedMeshConfig mesh, MeshPeer peer, int size, CancellationToken ct) =>
-        link.PingAsync(
+    private async Task<bool> PingAsync(AppliedMeshConfig mesh, MeshPeer peer, int size, CancellationToken ct) =>
+        await link.PingAsync(
             GetNode(mesh, peer),
             size,
             TimeSpan.FromMilliseconds(500 + (2 * (peer.RoundTripMilliseconds ?? 0))),
             ct
-        );
+        )
+            is not null;
 
     private static MeshNode GetNode(AppliedMeshConfig mesh, MeshPeer peer) =>
         mesh.Plan.Others.First(node => node.Name == peer.Node);

@@ -14,8 +14,6 @@ internal static class MeshPeerReader
     /// <summary>The headers of IPv4 and ICMP.</summary>
     private const int HeaderBytes = 28;
 
-    private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(2);
-
     public static async Task<IReadOnlyList<MeshPeer>> ReadAsync(AppliedMeshConfig appliedMesh, CancellationToken ct)
     {
         var dump = appliedMesh.Plan.IsEncrypted
@@ -27,25 +25,23 @@ internal static class MeshPeerReader
             .Where(fields => fields.Length > 6)
             .ToDictionary(fields => fields[0]);
         var mtu = await MeshInterface.ReadMtuAsync(appliedMesh.Interface, ct);
-        return await Task.WhenAll(
-            appliedMesh.Plan.Others.Select(async node =>
-            {
-                var roundTrip = await MeasureRoundTripAsync(node, SmallPacketBytes, PingTimeout, ct);
-                return
-                    known.GetValueOrDefault(node.PublicKey ?? "")
-                        is [_, _, var endpoint, _, var handshake, var received, var sent, ..]
+        return
+        [
+            .. appliedMesh.Plan.Others.Select(node =>
+                known.GetValueOrDefault(node.PublicKey ?? "")
+                    is [_, _, var endpoint, _, var handshake, var received, var sent, ..]
                     ? new MeshPeer(
                         node.Name,
                         endpoint,
                         ParseTime(handshake),
                         ParseNumber(received),
                         ParseNumber(sent),
-                        roundTrip,
+                        RoundTripMilliseconds: null,
                         mtu
                     )
-                    : new MeshPeer(node.Name, null, null, 0, 0, roundTrip, mtu);
-            })
-        );
+                    : new MeshPeer(node.Name, null, null, 0, 0, RoundTripMilliseconds: null, mtu)
+            ),
+        ];
     }
 
     /// <returns>Milliseconds; null if the node does not answer a packet of this size.</returns>

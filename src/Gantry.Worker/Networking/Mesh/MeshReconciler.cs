@@ -33,6 +33,7 @@ internal sealed partial class MeshReconciler(
     private readonly ChangeSignal _changed = new();
     private readonly ChangeSignal _settled = new();
     private readonly SilentPeerDetector _peers = new();
+    private readonly MeshPeerSampler _sampler = new();
     private readonly MeshMtuSearch _mtu = new(link, time);
     private volatile AssignedMesh? _assigned;
     private AssignedMesh? _applied;
@@ -40,6 +41,7 @@ internal sealed partial class MeshReconciler(
     private volatile AppliedMeshConfig? _appliedMesh;
     private volatile string? _problem;
     private volatile IReadOnlyList<string> _suspected = [];
+    private bool _wereAllPeersWell;
 
     /// <summary>Null while there are no other nodes, or none can be reached.</summary>
     public AppliedMeshConfig? Link => _appliedMesh;
@@ -91,9 +93,9 @@ internal sealed partial class MeshReconciler(
             _ => addresses,
         };
 
-    /// <inheritdoc cref="IMeshInterface.ReadPeersAsync"/>
+    /// <summary>Measures the connection to each other node.</summary>
     public async Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(CancellationToken ct) =>
-        _appliedMesh is { } mesh ? await _mtu.ReadPeersAsync(mesh, ct) : [];
+        _appliedMesh is { } mesh ? await _mtu.ProbeAsync(mesh, await link.ReadPeersAsync(mesh, ct), ct) : [];
 
     /// <summary>Pings the other nodes, and avoids those that do not answer, until the next call. Takes up to a second.</summary>
     /// <param name="isCutOff">If false, no node is suspected: a manager withdraws the containers of a dead one.</param>
@@ -103,7 +105,7 @@ internal sealed partial class MeshReconciler(
         var answers = await Task.WhenAll(
             peers.Select(peer => link.PingAsync(peer, MeshPeerReader.SmallPacketBytes, PingTimeout, ct))
         );
-        var suspected = peers.Where((_, index) => !answers[index]).Select(peer => peer.Name).ToList();
+        var suspected = peers.Where((_, index) => answers[index] is null).Select(peer => peer.Name).ToList();
         if (suspected.SequenceEqual(_suspected))
             return;
         _suspected = suspected;
@@ -128,16 +130,10 @@ internal sealed partial class MeshReconciler(
             try
             {
                 // Without WireGuard there are no counters, and a ping alone proves nothing.
-                if (_appliedMesh is not { Plan.IsEncrypted: true } mesh)
-                {
+                if (_appliedMesh is { Plan.IsEncrypted: true } mesh)
+                    await CheckPeersAsync(mesh, ct);
+                else
                     _peers.Record([]);
-                    continue;
-                }
-
-                var peers = await _mtu.ReadPeersAsync(mesh, ct);
-                _peers.Record(peers);
-                if (await _mtu.AdjustAsync(mesh, peers, ct) is { } mtu)
-                    LogMtuChanged(mtu);
             }
             catch (NetworkingException)
             {
@@ -145,6 +141,25 @@ internal sealed partial class MeshReconciler(
             }
         }
     }
+
+    private async Task CheckPeersAsync(AppliedMeshConfig mesh, CancellationToken ct)
+    {
+        var peers = await link.ReadPeersAsync(mesh, ct);
+        if (
+            _sampler.Select(peers) is { } sample
+            && _wereAllPeersWell
+            && (await _mtu.ProbeAsync(mesh, sample, ct)).All(IsWell)
+        )
+            return;
+        peers = await _mtu.ProbeAsync(mesh, peers, ct);
+        _wereAllPeersWell = peers.All(IsWell);
+        _peers.Record(peers);
+        if (await _mtu.AdjustAsync(mesh, peers, ct) is { } mtu)
+            LogMtuChanged(mtu);
+    }
+
+    private bool IsWell(MeshPeer peer) =>
+        peer is { RoundTripMilliseconds: not null, DropsLargePackets: false } && peer.Mtu == link.MaxMtu;
 
     private async Task ReconcileAsync(CancellationToken stoppingToken)
     {

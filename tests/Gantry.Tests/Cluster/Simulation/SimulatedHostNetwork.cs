@@ -126,11 +126,13 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
 
     public Task SetMtuAsync(int bytes, CancellationToken ct) => Task.FromResult(Mtu = bytes);
 
-    public Task<bool> PingAsync(MeshNode node, int bytes, TimeSpan timeout, CancellationToken ct) =>
-        Task.FromResult(
+    public Task<double?> PingAsync(MeshNode node, int bytes, TimeSpan timeout, CancellationToken ct)
+    {
+        var arrives =
             network.CanReach(address, node.Address)
-                && bytes <= Math.Min(Mtu, PathLimits.GetValueOrDefault(node.Name, Mtu))
-        );
+            && bytes <= Math.Min(Mtu, PathLimits.GetValueOrDefault(node.Name, Mtu));
+        return Task.FromResult<double?>(arrives ? 1 : null);
+    }
 
     public Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(AppliedMeshConfig mesh, CancellationToken ct) =>
         Task.FromResult<IReadOnlyList<MeshPeer>>([
@@ -140,7 +142,7 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
                 LastHandshake: null,
                 ReceivedBytes: 0,
                 SentBytes: 0,
-                network.CanReach(address, node.Address) ? 1 : null,
+                RoundTripMilliseconds: null,
                 Mtu
             )),
         ]);

@@ -76,7 +76,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         _worker.Learning = _discovery.Follow;
         _mesh = new MeshReconciler(
             identity.Id,
-            new MeshInterface("gantrytest", key: null),
+            new MeshInterface("gantrytest", key: null, TimeProvider.System),
             () => _discovery.Networks,
             () => new TaskCompletionSource().Task,
             _discovery.Follow,
