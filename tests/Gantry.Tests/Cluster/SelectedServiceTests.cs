@@ -36,6 +36,21 @@ public sealed class SelectedServiceTests
     }
 
     [Fact]
+    public async Task A_redeploy_keeps_what_the_deploy_kept_and_leaves_a_stopped_stack_stopped()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", "services: {web: {image: 'sim:runs'}, db: {image: 'sim:runs'}}");
+        await cluster.DeployAsync("shop", "services: {web: {image: 'sim:runs.v2'}}", "--prune=false");
+
+        await cluster.RunAsync("stack redeploy shop");
+        Assert.Single(cluster.RunningContainers("shop_db"));
+
+        await cluster.RunAsync("stack stop shop");
+        await cluster.RunAsync("stack redeploy shop", ExitCode.Error);
+        Assert.Empty(cluster.RunningContainers());
+    }
+
+    [Fact]
     public async Task A_service_that_restarts_for_a_shared_mount_is_named()
     {
         await using var cluster = await TestCluster.StartAsync();

@@ -225,6 +225,7 @@ internal sealed class DeployStackOperation(
             name,
             new DeployRequest(
                 FindUpdatedBundle(executor.State, stack) ?? DecryptBundle(revision),
+                Prune: revision.Prune,
                 ResolveImage: ImageTagResolutionMode.Always
             )
             {
@@ -235,6 +236,11 @@ internal sealed class DeployStackOperation(
             call,
             (context, deploy) =>
             {
+                // A webhook or a pipeline must not end the maintenance for which an operator has stopped the stack.
+                if (context.Tx.State.FindStack(name) is { IsStopped: true })
+                    return new StackChangeOutcome.Rejected(
+                        $"Stack '{name}' is stopped. Start it with 'gantry stack start {name}', and then redeploy it."
+                    );
                 var outcome = deploy();
                 context.Tx.AdvanceSource(stack);
                 return outcome;
