@@ -57,8 +57,8 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials)
             );
         http.Features.Set(new AuthenticatedCaller(caller));
 
-        // Senders repeat a delivery whose answer they did not get. It counts once.
-        http.Request.Headers[FailoverProtocol.IdempotencyKeyHeader] = signature;
+        // Senders repeat a delivery whose answer they did not get. It counts once for each stack that gets it.
+        http.Request.Headers[FailoverProtocol.IdempotencyKeyHeader] = $"{signature}{http.Request.Path}";
         (http.Request.Body, http.Request.ContentLength) = (Stream.Null, 0);
         await next(http);
     }

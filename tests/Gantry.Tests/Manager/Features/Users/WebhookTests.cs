@@ -44,6 +44,23 @@ public sealed class WebhookTests
     }
 
     [Fact]
+    public async Task One_delivery_deploys_each_stack_that_gets_it()
+    {
+        await using var rig = await StartAsync();
+        await rig.CallAsync(
+            StackApi.Deploy.Bind("blog", ApiRig.Compose("services: {web: {image: 'r.example/web:1'}}"))
+        );
+        await rig.WhenInServiceAsync("blog", 1);
+        var key = await KeyAsync(rig, "deployer");
+
+        _newest = New;
+        using var shop = await DeliverAsync(rig, key, Delivery);
+        using var blog = await DeliverAsync(rig, key, Delivery, stack: "blog");
+
+        Assert.Equal([HttpStatusCode.Accepted, HttpStatusCode.Accepted], [shop.StatusCode, blog.StatusCode]);
+    }
+
+    [Fact]
     public async Task A_delivery_needs_the_right_signature_of_a_key_that_may_deploy()
     {
         await using var rig = await StartAsync();
@@ -90,11 +107,12 @@ public sealed class WebhookTests
         ApiRig rig,
         EncodedCredential key,
         string body,
-        string? signature = null
+        string? signature = null,
+        string stack = "shop"
     ) =>
         rig.SendAsync(
             HttpMethod.Post,
-            $"/v1/stacks/shop/redeploy?key={key.Id}",
+            $"/v1/stacks/{stack}/redeploy?key={key.Id}",
             body,
             ("X-Caller", "nobody"),
             ("X-Hub-Signature-256", signature ?? ComputeSignature(key, body))
