@@ -27,6 +27,29 @@ public sealed class NodeFailureTests
     }
 
     [Fact]
+    public async Task A_task_that_is_never_replaced_waits_for_days_until_its_node_is_removed()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.RunAsync("node cordon one");
+        await cluster.DeployAsync(
+            "shop",
+            "services: {web: {image: 'sim:runs', x-gantry: {node_loss: {replace_after: never}}}}"
+        );
+        await cluster.RunAsync("node uncordon one");
+        var containers = cluster.ListContainerIds();
+
+        cluster["two"].Disconnect();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        await cluster.SkipAsync(TimeSpan.FromDays(2));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        Assert.Equal(containers, cluster.ListContainerIds());
+
+        cluster["two"].PowerOff();
+        await cluster.RunAsync("node rm two --force");
+        await cluster.AdvanceUntilAsync(() => cluster.RunningContainers() is [{ Node.Name: "one" }]);
+    }
+
+    [Fact]
     public async Task A_node_that_has_no_space_for_a_container_is_tried_only_once()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3);

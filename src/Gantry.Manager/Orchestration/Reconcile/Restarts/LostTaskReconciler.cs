@@ -86,14 +86,18 @@ internal static class LostTaskReconciler
                     : task,
                 "The node of this task was removed from the cluster."
             );
-        else if (
-            GetLostTime(context, node) is { } since
-            && !LostTaskRetentionReason.IsStartedMigration(context.Tx.State, service, task)
-        )
+        else if (GetLostTime(context, node) is { } since && !WaitsWithoutLimit(context.Tx.State, service, task))
             HandleMissingTask(context, service, task, node, since);
         else if (node.State == NodeState.Ready && task is { IsLost: true, Desired: <= DesiredTaskState.Running })
             HandleReturnedTask(context, service, task, node);
     }
+
+    // Giving such a task up would fill its slot, while its container may still run.
+    private static bool WaitsWithoutLimit(Snapshot state, Service service, ServiceTask task) =>
+        LostTaskRetentionReason.IsStartedMigration(state, service, task)
+        || (
+            service.Spec.NodeLoss is { Keeps: true } && task is { IsLost: false, Desired: <= DesiredTaskState.Running }
+        );
 
     private static void HandleMissingTask(
         ReconcileContext context,
