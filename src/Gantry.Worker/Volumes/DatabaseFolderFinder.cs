@@ -8,8 +8,9 @@ internal static class DatabaseFolderFinder
     /// <summary>PostgreSQL 18 keeps its data in <c>18/docker</c>, and a relative mount may add a folder.</summary>
     private const int MaxDepth = 3;
 
-    /// <summary>Bounds the work in a folder of uploads.</summary>
-    private const int MaxEntriesPerFolder = 20;
+    // These bound the work in a folder of uploads.
+    private const int MaxEntriesPerFolder = 500;
+    private const int MaxSubfolders = 20;
 
     // PostgreSQL, MySQL, MariaDB, MongoDB, Redis, Elasticsearch and InfluxDB. SQLite allows several writers on one node.
     private static readonly string[] KnownNames =
@@ -38,11 +39,15 @@ internal static class DatabaseFolderFinder
             return [FileEntry.FromRawName(path)];
 
         List<string> found = [];
+        var subfolders = 0;
         foreach (var name in depth > 0 ? folder.List().Take(MaxEntriesPerFolder) : [])
         {
             using var inner = folder.OpenFolder(name);
-            if (inner is not null)
-                found.AddRange(Find(inner, $"{path}{name}/", depth - 1));
+            if (inner is null)
+                continue;
+            found.AddRange(Find(inner, $"{path}{name}/", depth - 1));
+            if (++subfolders == MaxSubfolders)
+                break;
         }
 
         return found;

@@ -63,6 +63,8 @@ public sealed class DangerTests
         await cluster.DeployAsync("shop", Replicas(1));
         Directory.CreateDirectory(cluster["one"].GetVolumePath("shop_data", "pg"));
         cluster.RunningContainers().Single().WriteFile("/d/pg/PG_VERSION", "15");
+        foreach (var index in Enumerable.Range(0, 100))
+            cluster.RunningContainers().Single().WriteFile($"/d/{index}.log", "");
 
         var refusal = await cluster.RunAsync("service scale shop_db=2", ExitCode.Error);
         await cluster.RunAsync("service update --replicas 2 shop_db", ExitCode.Error);
