@@ -3,6 +3,7 @@ using Gantry.Cli.Output;
 using Gantry.Cli.Remote;
 using Gantry.Host.Files;
 using Gantry.Model.Api;
+using Gantry.Model.Provisioning;
 
 namespace Gantry.Cli.Commands.Nodes;
 
@@ -266,6 +267,8 @@ internal sealed class MachineInstaller(
             $"{GetPort("api-listen", 4000)}/tcp",
             $"{GetPort("ui-listen", 4001)}/tcp",
             $"{GetPort("peer-listen", 4003)}/tcp",
+            // A node that serves shared volumes closes this port for all but the other nodes.
+            $"{ProvisionedResource.NfsPort}/tcp",
         ];
         ports = [.. ports.Where(port => char.IsAsciiDigit(port[0]))];
         if (!context.IsDryRun)
