@@ -20,8 +20,11 @@ test_core() {
   finish build || is_ready=false
   $is_ready || end_run
 
-  # A process runs one simulated cluster at a time, on one core. The other tests use the remaining cores meanwhile.
-  start_tests Gantry.Tests@clusters disk 35m --filter-trait Clock=Virtual --filter-not-trait Tier=System "${filter[@]}"
+  # A process runs one simulated cluster at a time, on one core. The other tests use the remaining cores meanwhile, and then
+  # a second process takes their place.
+  local virtual=(--filter-trait Clock=Virtual --filter-not-trait Tier=System Tier=Release "${filter[@]}")
+  local late=(Gantry.Tests.Cluster.{Faults,Sources})
+  start_tests Gantry.Tests@clusters disk 35m "${virtual[@]}" --filter-not-namespace "${late[@]}"
   start_tests Gantry.Tests disk 35m --filter-not-trait Clock=Virtual Tier=System "${filter[@]}"
   [ $tools = fast ] || start_tests Gantry.DockerTests engine 20m --filter-not-trait Tier=System
   finish_tests Gantry.Tests
@@ -30,6 +33,8 @@ test_core() {
     finish_tests Gantry.DockerTests
     finish_tests Gantry.ClusterTests
   fi
+  start_tests Gantry.Tests@sequences disk 20m "${virtual[@]}" --filter-namespace "${late[@]}"
+  finish_tests Gantry.Tests@sequences
   finish_tests Gantry.Tests@clusters
   end_run "$remark"
 }
@@ -87,11 +92,14 @@ test_long() {
     fuzz)    GANTRY_FUZZ=200000 test_fast --filter-class '*FuzzTests' "${@:2}" ;;
     engines) test_engines "${@:2}" ;;
     stateful) test_stateful "${@:2}" ;;
+    year)    test_fast --filter-class '*YearTests' "${@:2}" ;;
+    scale)   test_native --filter-class '*.ScaleTests' "${@:2}" ;;
+    upgrade) test_upgrade "${@:2}" ;;
     clients) test_clients ;;
     vm)      test_vm ;;
     fresh)   exec tests/fresh-machine.sh "${@:2}" ;;
     '')
-      for run in fuzz faults stateful clients engines vm fresh; do ./dev test-long $run || failures+=("$run"); done
+      for run in fuzz faults stateful year scale upgrade clients engines vm fresh; do ./dev test-long $run || failures+=("$run"); done
       [ ${#failures[@]} = 0 ] || die "These long runs failed: ${failures[*]}"
       ;;
     *) die "There is no long run '$1'. See ./dev help." ;;
@@ -102,6 +110,12 @@ test_stateful() {
   prepare_tests system
   build/sandbox.sh disk samples/stores/make-images --root-only
   GANTRY_LONG=1 test_cluster --filter-trait Tier=Stateful "$@"
+}
+
+test_upgrade() {
+  prepare_tests system
+  prepare_baseline upgrade
+  test_native --filter-class '*ShopUpgradeTests' "$@"
 }
 
 test_clients() {
@@ -149,7 +163,7 @@ test_fast() {
   local filter=(--filter-not-trait Needs=WebUi)
   [ "$(id -u)" = 0 ] || filter+=(--filter-not-trait Needs=Root)
   # With arguments, the caller chooses the tests.
-  [ $# != 0 ] || filter+=(--filter-not-trait Tier=System)
+  [ $# != 0 ] || filter+=(--filter-not-trait Tier=System Tier=Release)
   prepare_tests fast
   build_project tests/Gantry.Tests -p:BuildWebUi=false
   run_tests Gantry.Tests disk "${filter[@]}" "$@"
@@ -164,6 +178,7 @@ test_docker() {
 test_cluster() {
   prepare_tests system
   build_project tests/Gantry.ClusterTests
+  [ $# != 0 ] || set -- --filter-not-trait Tier=Release
   run_tests Gantry.ClusterTests system "$@"
 }
 

@@ -36,6 +36,8 @@ internal sealed class OrderWriter : IAsyncDisposable
     /// <summary>The numbers that the shop gave to the orders.</summary>
     public IReadOnlyCollection<int> Acknowledged => _acknowledged;
 
+    public int Failures { get; private set; }
+
     /// <summary>Why the last failed order failed, for messages.</summary>
     public string LastFailure { get; private set; } = "";
 
@@ -67,7 +69,7 @@ internal sealed class OrderWriter : IAsyncDisposable
             }
             catch (Exception ex) when (ex is HttpRequestException or TaskCanceledException)
             {
-                LastFailure = ex.Message;
+                (LastFailure, Failures) = (ex.Message, Failures + 1);
             }
 
             await Task.Delay(Pause, TimeProvider.System, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -36,6 +36,9 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
     /// <summary>The machine on which PostgreSQL runs.</summary>
     public LabMachine DatabaseMachine => cluster.Lab.Machines.Single(m => m.Engine.Running().Any(IsDatabase));
 
+    /// <summary>How many orders have got no answer or an error.</summary>
+    public int FailedOrders => _writers.Sum(writer => writer.Failures);
+
     public static bool IsDatabase(ClusterContainer container) => container.Slot == $"{Stack}_db.1";
 
     /// <summary>Deploys the sample as its README says, and starts a customer for the ingress of each worker.</summary>

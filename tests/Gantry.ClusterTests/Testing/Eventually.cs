@@ -21,7 +21,8 @@ internal static class Eventually
         Func<CancellationToken, Task<T?>> selector,
         TimeSpan timeout,
         Func<Task<string>> claim,
-        CancellationToken ct
+        CancellationToken ct,
+        TimeSpan? interval = null
     )
         where T : class
     {
@@ -37,7 +38,7 @@ internal static class Eventually
                 Assert.Fail(
                     $"After {elapsed.TotalSeconds:0.0} s (allowed: {timeout.TotalSeconds:0.0} s) it was still not so: {await claim()}"
                 );
-            await Task.Delay(Interval, time, ct);
+            await Task.Delay(interval ?? Interval, time, ct);
         }
     }
 
@@ -46,14 +47,16 @@ internal static class Eventually
         Func<CancellationToken, Task<bool>> condition,
         TimeSpan timeout,
         Func<Task<string>> claim,
-        CancellationToken ct
+        CancellationToken ct,
+        TimeSpan? interval = null
     )
     {
         var (_, after) = await FindAsync<object>(
             async token => await condition(token) ? Interval : null,
             timeout,
             claim,
-            ct
+            ct,
+            interval
         );
         return after;
     }

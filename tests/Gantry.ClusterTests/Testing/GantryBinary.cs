@@ -17,6 +17,11 @@ internal static class GantryBinary
 
     public static string Path => Other.Value ?? Default;
 
+    /// <summary>The binary of the earlier commit that build/baseline.sh builds.</summary>
+    public static string Baseline =>
+        Environment.GetEnvironmentVariable("BASELINE_BINARY")
+        ?? throw new InvalidOperationException("BASELINE_BINARY is not set. Add this run to build/baseline.sh.");
+
     /// <summary>Whether this is a JIT-compiled build instead of the published native binary.</summary>
     public static bool IsDebugBuild { get; } =
         File.Exists(System.IO.Path.ChangeExtension(Path, ".dll")) || File.Exists(Path + ".dll");

@@ -11,8 +11,6 @@ internal sealed class GantryCommand(string home)
     /// <summary>
     /// Longer than anything here takes: a server that should have refused to start must not run for ever.
     /// </summary>
-    private static readonly TimeSpan MaxRun = TimeSpan.FromMinutes(5);
-
     private readonly Dictionary<string, string> _variables = [];
 
     public string this[string variable]
@@ -28,6 +26,8 @@ internal sealed class GantryCommand(string home)
 
     /// <summary>The standard input of the command.</summary>
     public string Input { get; init; } = "";
+
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(5);
 
     public Task<CommandOutcome> RunAsync(CancellationToken ct, params string[] args) =>
         RunProgramAsync([GantryBinary.Path, .. args], ct);
@@ -48,7 +48,7 @@ internal sealed class GantryCommand(string home)
             process.StandardInput.Close();
             var output = process.StandardOutput.ReadToEndAsync(ct);
             var errors = process.StandardError.ReadToEndAsync(ct);
-            await process.WaitForExitAsync(ct).WaitAsync(MaxRun, TimeProvider.System, ct);
+            await process.WaitForExitAsync(ct).WaitAsync(Timeout, TimeProvider.System, ct);
             return new CommandOutcome(process.ExitCode, await output, await errors);
         }
         finally
