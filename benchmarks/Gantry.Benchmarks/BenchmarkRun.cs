@@ -6,9 +6,4 @@ internal sealed record BenchmarkRun(string Binary, TimeProvider Time)
 {
     /// <summary>The commit that build/baseline.sh builds.</summary>
     public const string BaselineName = "1dc70cc6";
-
-    /// <summary>Path of the binary of that commit.</summary>
-    public static string Baseline =>
-        Environment.GetEnvironmentVariable("BASELINE_BINARY")
-        ?? throw new InvalidOperationException("BASELINE_BINARY is not set. Add this benchmark to build/baseline.sh.");
 }

@@ -29,6 +29,7 @@ Benchmark[] all =
     ServerUnderStrain.Benchmark,
     OpenPages.Benchmark,
     SessionScale.Benchmark,
+    FiftyNodes.Benchmark,
     AlertSpeed.Benchmark,
     NodeLossSpeed.Benchmark,
     ClusterDeploySpeed.Benchmark,

@@ -6,6 +6,7 @@ namespace Gantry.Benchmarks;
 internal sealed class ResultsFile(string path, TimeProvider time)
 {
     private const string FiguresHeading = "## All figures";
+    private const string MachinePrefix = "- Machine ";
     private const string ChartFile = "summary.svg";
 
     private string Date => time.GetUtcNow().ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
@@ -13,13 +14,15 @@ internal sealed class ResultsFile(string path, TimeProvider time)
     /// <summary>Replaces the rows of one benchmark.</summary>
     public async Task WriteAsync(string benchmark, IReadOnlyList<Figure> figures, CancellationToken ct)
     {
-        var kept = (await File.ReadAllLinesAsync(path, ct)).Where(line =>
-            !line.StartsWith($"| {benchmark} |", StringComparison.Ordinal)
+        var lines = (await File.ReadAllLinesAsync(path, ct)).ToList();
+        lines.RemoveAll(line => line.StartsWith($"| {benchmark} |", StringComparison.Ordinal));
+        var machine = GetOrAddMachine(lines);
+        lines.AddRange(
+            figures.Select(f =>
+                $"| {benchmark} | {f.Name} | {f.MeasuredText} | {f.TargetText} | {f.Verdict} | {Date} | {machine} |"
+            )
         );
-        var rows = figures.Select(f =>
-            $"| {benchmark} | {f.Name} | {f.MeasuredText} | {f.TargetText} | {f.Verdict} | {Date} | {Machine.Describe()} |"
-        );
-        await File.WriteAllLinesAsync(path, kept.Concat(rows), ct);
+        await File.WriteAllLinesAsync(path, lines, ct);
     }
 
     /// <summary>Replaces the summary and its chart with the comparisons among the figures.</summary>
@@ -33,11 +36,12 @@ internal sealed class ResultsFile(string path, TimeProvider time)
             orderby cost
             select (figure.Comparison!, cost),
         ];
+        var lines = (await File.ReadAllLinesAsync(path, ct)).ToList();
         var header = $"""
             # Results
 
             What Gantry needs in time, CPU or memory, divided by what its peer needs. Below 1, Gantry wins.
-            From one run of `./dev bench summary` on {Date}: {Machine.Describe()}.
+            From one run of `./dev bench summary` on {Date}, on machine {GetOrAddMachine(lines)}.
 
             ![The table below as a chart]({ChartFile})
 
@@ -45,9 +49,21 @@ internal sealed class ResultsFile(string path, TimeProvider time)
             |---|---|---|
             """;
         var rows = costs.Select(row => $"| {row.Comparison.What} | {row.Comparison.Peer} | {FormatCost(row.Cost)} × |");
-        var rest = (await File.ReadAllLinesAsync(path, ct)).SkipWhile(line => line != FiguresHeading);
+        var rest = lines.SkipWhile(line => line != FiguresHeading);
         await File.WriteAllLinesAsync(path, [header, .. rows, "", .. rest], ct);
         await File.WriteAllTextAsync(Path.Combine(Path.GetDirectoryName(path)!, ChartFile), DrawChart(costs), ct);
+    }
+
+    /// <returns>The letter under which the file lists this machine.</returns>
+    private static char GetOrAddMachine(List<string> lines)
+    {
+        var description = $": {Machine.Describe()}";
+        var listed = lines.FindAll(line => line.StartsWith(MachinePrefix, StringComparison.Ordinal));
+        if (listed.Find(line => line.EndsWith(description, StringComparison.Ordinal)) is { } known)
+            return known[MachinePrefix.Length];
+        var letter = (char)(listed[^1][MachinePrefix.Length] + 1);
+        lines.Insert(lines.IndexOf(listed[^1]) + 1, $"{MachinePrefix}{letter}{description}");
+        return letter;
     }
 
     private static string FormatCost(double cost) => cost < 0.01 ? "under 0.01" : $"{cost:0.00}";

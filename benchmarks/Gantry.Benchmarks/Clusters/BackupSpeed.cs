@@ -46,7 +46,7 @@ internal static class BackupSpeed
 
     private static async Task<Figure[]> MeasureAsync(Workload workload, CancellationToken ct)
     {
-        var baseline = await GantryBinary.UseAsync(BenchmarkRun.Baseline, () => TimeSecondBackupAsync(workload, ct));
+        var baseline = await GantryBinary.UseAsync(GantryBinary.Baseline, () => TimeSecondBackupAsync(workload, ct));
         await using var cluster = await LabCluster.StartAsync(workers: 1, ct);
         var worker = cluster.Workers[0].Machine;
         await MakeFirstBackupAsync(cluster, workload, ct);

@@ -52,16 +52,17 @@ internal static class CostAtRest
         );
         await Task.Delay(Settle, run.Time, ct);
 
-        var (ourStart, theirStart) = (Read(ours), Read(theirs));
+        var (ourStart, theirStart) = (ProcessUsage.Read(ours), ProcessUsage.Read(theirs));
         await Task.Delay(Measure, run.Time, ct);
-        var (ourEnd, theirEnd) = (Read(ours), Read(theirs));
+        var (ourEnd, theirEnd) = (ProcessUsage.Read(ours), ProcessUsage.Read(theirs));
         return
         [
             new Figure(
                 "CPU of Gantry and its engine, over Swarm's engine",
-                SumTicks(ourEnd, ourStart) / SumTicks(theirEnd, theirStart),
+                (double)ProcessUsage.SumTicks(ourEnd, ourStart).Values.Sum()
+                    / ProcessUsage.SumTicks(theirEnd, theirStart).Values.Sum(),
                 "×",
-                Target.AtMost(1.5)
+                Target.AtMost(1.4)
             )
             {
                 Comparison = new("CPU with 100 idle containers", "Swarm"),
@@ -78,7 +79,7 @@ internal static class CostAtRest
     // source: proc_pid_smaps(5). The kernel cannot share these pages, or read them from a file again.
     private static double SumPrivateMegabytes(LabMachine machine)
     {
-        var processes = Read(machine).FindAll(usage => usage.Name == "gantry");
+        var processes = ProcessUsage.Read(machine).FindAll(usage => usage.Name == "gantry");
         if (processes.Count != 4)
             throw new InvalidOperationException(
                 $"Found {processes.Count} processes instead of the server, its DNS fallback and two of the ingress."
@@ -88,61 +89,18 @@ internal static class CostAtRest
 
     private static long ReadPrivateBytes(int pid) =>
         1024
-        * Parse(
+        * long.Parse(
             File.ReadLines($"/proc/{pid}/smaps_rollup")
                 .First(line => line.StartsWith("Anonymous:", StringComparison.Ordinal))
-                .Split(' ')[^2]
+                .Split(' ')[^2],
+            CultureInfo.InvariantCulture
         );
 
-    private static double SumTicks(List<Usage> end, List<Usage> start)
-    {
-        var used = end.Join(
-                start,
-                usage => usage.Pid,
-                usage => usage.Pid,
-                (after, before) => (after.Name, Ticks: after.Ticks - before.Ticks)
-            )
-            .ToList();
-        Console.WriteLine($"   ticks: {string.Join(", ", used.Select(process => $"{process.Name} {process.Ticks}"))}");
-        return used.Sum(process => process.Ticks);
-    }
-
-    private static double SumMemory(List<Usage> usages)
+    private static double SumMemory(List<ProcessUsage> usages)
     {
         Console.WriteLine(
             $"   MB: {string.Join(", ", usages.Select(process => $"{process.Name} {process.Bytes >> 20}"))}"
         );
         return usages.Sum(process => process.Bytes);
     }
-
-    // source: proc_pid_stat(5), fields 14 to 17 and 24
-    private static List<Usage> Read(LabMachine machine) =>
-        [
-            .. from pid in machine.Network.Processes
-            let fields = TryReadStat(pid)
-            where fields is [_, "(gantry)" or "(dockerd)" or "(containerd)", ..]
-            select new Usage(
-                pid,
-                fields[1].Trim('(', ')'),
-                fields[13..17].Sum(Parse),
-                Parse(fields[23]) * Environment.SystemPageSize
-            ),
-        ];
-
-    private static string[] TryReadStat(int pid)
-    {
-        try
-        {
-            return File.ReadAllText($"/proc/{pid}/stat").Split(' ');
-        }
-        catch (IOException)
-        {
-            // A command has just ended.
-            return [];
-        }
-    }
-
-    private static long Parse(string number) => long.Parse(number, CultureInfo.InvariantCulture);
-
-    private sealed record Usage(int Pid, string Name, long Ticks, long Bytes);
 }

@@ -25,7 +25,7 @@ internal static class KeptLogSpeed
     {
         const int replicas = 12;
         const string needle = "order=07-123456";
-        var piped = await GantryBinary.UseAsync(BenchmarkRun.Baseline, () =>
+        var piped = await GantryBinary.UseAsync(GantryBinary.Baseline, () =>
             TimeAsync($"| grep {needle}", releases: 0)
         );
         var kept = await TimeAsync($"--grep {needle}", ReleasesUntilRemoval);
@@ -57,7 +57,7 @@ internal static class KeptLogSpeed
     private static async Task<IReadOnlyList<Figure>> UpdateAsync(BenchmarkRun run, CancellationToken ct)
     {
         const int replicas = 4;
-        var (ours, baseline) = (await TimeAsync(), await GantryBinary.UseAsync(BenchmarkRun.Baseline, TimeAsync));
+        var (ours, baseline) = (await TimeAsync(), await GantryBinary.UseAsync(GantryBinary.Baseline, TimeAsync));
         return
         [
             new Figure(

@@ -46,7 +46,7 @@ internal static partial class IngressSpeed
             );
             var baselines = (Ports.FindFree(), Ports.FindFree());
             await using var baseline = await ProxyProcess.StartGantryAsync(
-                BenchmarkRun.Baseline,
+                GantryBinary.Baseline,
                 folder.CreateSubdirectory("old"),
                 config,
                 baselines,
