@@ -1,4 +1,4 @@
-# Runs `./dev test` for each pull request. nightly.yml runs the system tests.
+# Runs `./dev docs` and `./dev test` for each pull request. nightly.yml runs the system tests.
 name: pull request
 
 on: pull_request
@@ -29,6 +29,7 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - run: ./dev docs
       - run: ./dev test
       - if: failure()
         uses: actions/upload-artifact@v4

@@ -1,0 +1,6 @@
+- {name: Guides, href: docs/, topicHref: docs/README.md}
+- {name: Samples, href: samples/, topicHref: samples/README.md}
+- {name: Limits, href: SCOPE.md}
+- {name: Benchmarks, href: benchmarks/RESULTS.md}
+- {name: Architecture, href: ARCHITECTURE.md}
+- {name: Changelog, href: CHANGELOG.md}
