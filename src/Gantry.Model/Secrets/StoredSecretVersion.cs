@@ -31,6 +31,10 @@ public sealed record StoredSecretVersion(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsForCommand { get; init; }
 
+    /// <summary>A user has set it in place of the value in its stack's files. Only a deploy of new files replaces it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool OverridesFiles { get; init; }
+
     public IReadOnlyDictionary<string, string> Labels
     {
         get;

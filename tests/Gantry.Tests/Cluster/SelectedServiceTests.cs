@@ -36,18 +36,16 @@ public sealed class SelectedServiceTests
     }
 
     [Fact]
-    public async Task A_redeploy_keeps_what_the_deploy_kept_and_leaves_a_stopped_stack_stopped()
+    public async Task A_redeploy_and_a_rollback_keep_what_the_deploy_kept()
     {
         await using var cluster = await TestCluster.StartAsync();
         await cluster.DeployAsync("shop", "services: {web: {image: 'sim:runs'}, db: {image: 'sim:runs'}}");
         await cluster.DeployAsync("shop", "services: {web: {image: 'sim:runs.v2'}}", "--prune=false");
 
         await cluster.RunAsync("stack redeploy shop");
+        await cluster.DeployAsync("shop", "services: {web: {image: 'sim:runs.v3'}}", "--prune=false");
+        await cluster.RunAsync("stack rollback shop");
         Assert.Single(cluster.RunningContainers("shop_db"));
-
-        await cluster.RunAsync("stack stop shop");
-        await cluster.RunAsync("stack redeploy shop", ExitCode.Error);
-        Assert.Empty(cluster.RunningContainers());
     }
 
     [Fact]

@@ -90,6 +90,8 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher ciphe
         var newest = context.Tx.State.FindSecret(encrypted.Kind, encrypted.Name)!;
         if (newest.Version == existing?.Version)
             return newest;
+        if (newest.Stack is not null)
+            context.Tx.Put(newest = newest with { OverridesFiles = true });
         foreach (
             var service in SecretConsumerFinder.FindServices(context.Tx.State, encrypted.Kind, encrypted.Name).ToList()
         )

@@ -20,12 +20,7 @@ internal static class SourceStateReader
     /// <summary>Whether a user has changed, removed or rolled back a service of the newest revision.</summary>
     public static bool IsChangedByHand(Snapshot state, Stack stack) =>
         FindLastRelease(state, stack.Name) is { Kind: DeploymentTrigger.Rollback }
-        || (
-            stack.AppliedRevision == stack.Revision
-            && (state.FindStackRevision(stack.Name, stack.Revision)?.Services ?? []).Any(spec =>
-                state.FindService(stack.Name, spec.Name) is not { IsRemoved: false, Overrides.IsEmpty: true }
-            )
-        );
+        || FailedReleaseQueries.HasChangedServices(state, stack);
 
     /// <summary>Returns the last deploy or rollback of a stack; null if none is stored.</summary>
     public static Deployment? FindLastRelease(Snapshot state, string stack) =>

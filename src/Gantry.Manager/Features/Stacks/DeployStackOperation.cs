@@ -76,7 +76,11 @@ internal sealed class DeployStackOperation(
             return CreateRejectionReport(new StackChangeOutcome.Rejected(problem), call.IsDryRun);
         var retained = FindBaseRevision(name, request);
         if (retained is not null)
-            request = request with { Bundle = MergeBundles(request.Bundle, retained.Bundle) };
+            request = request with
+            {
+                Bundle = MergeBundles(request.Bundle, retained.Bundle),
+                Prune = request.Prune && retained.Revision.Prune,
+            };
         var outcome = UploadedComposeReader.Read(name, request.Bundle);
         if (outcome is ComposeReadOutcome.Invalid invalid)
             return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(invalid.Problems), call.IsDryRun);
@@ -225,7 +229,6 @@ internal sealed class DeployStackOperation(
             name,
             new DeployRequest(
                 FindUpdatedBundle(executor.State, stack) ?? DecryptBundle(revision),
-                Prune: revision.Prune,
                 ResolveImage: ImageTagResolutionMode.Always
             )
             {
@@ -236,17 +239,18 @@ internal sealed class DeployStackOperation(
             call,
             (context, deploy) =>
             {
-                // A webhook or a pipeline must not end the maintenance for which an operator has stopped the stack.
-                if (context.Tx.State.FindStack(name) is { IsStopped: true })
-                    return new StackChangeOutcome.Rejected(
-                        $"Stack '{name}' is stopped. Start it with 'gantry stack start {name}', and then redeploy it."
-                    );
+                if (RedeployRules.FindRefusal(context.Tx.State, stack) is { } refusal)
+                    return refusal;
                 var outcome = deploy();
                 context.Tx.AdvanceSource(stack);
                 return outcome;
             },
             ct
         );
+
+        // Of two deliveries at once, the second may have the newer image.
+        if (report.Outcome is StackChangeOutcome.Conflict && RedeployRules.IsReplaced(executor.State, stack))
+            return await RedeployAsync(name, condition, call, ct);
         return report is { Outcome: StackChangeOutcome.Unchanged { Reason: null } same, Warnings.Count: 0 }
             ? report with
             {
@@ -580,7 +584,7 @@ internal sealed class DeployStackOperation(
         [
             .. values.Where(v =>
                 executor.State.FindSecret(v.Kind, v.Name) is not { } newest
-                || newest.CreatedAt <= deployed.CreatedAt
+                || (!newest.OverridesFiles && newest.CreatedAt <= deployed.CreatedAt)
                 || !retained.Any(k => (k.Kind, k.Name, k.Fingerprint) == (v.Kind, v.Name, v.Fingerprint))
             ),
         ];

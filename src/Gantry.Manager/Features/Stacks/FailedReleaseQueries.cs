@@ -43,6 +43,13 @@ internal static class FailedReleaseQueries
             );
     }
 
+    /// <summary>Whether a service of the newest revision was scaled, updated or removed by hand.</summary>
+    public static bool HasChangedServices(Snapshot state, Stack stack) =>
+        stack.AppliedRevision == stack.Revision
+        && (state.FindStackRevision(stack.Name, stack.Revision)?.Services ?? []).Any(spec =>
+            state.FindService(stack.Name, spec.Name) is not { IsRemoved: false, Overrides.IsEmpty: true }
+        );
+
     // A halted image that has started on data stays, because an older one may not be able to read that data.
     private static bool IsAbandoned(StackRelease release, ReleasedService change, Service? service) =>
         release.Failure is not null

@@ -93,7 +93,6 @@ internal sealed class RollBackStackOperation(
                 Number = to,
                 CreatedAt = context.Now,
                 CreatedBy = context.Actor.Name,
-                Prune = true,
                 RollbackTo = number,
                 RunsJobs = runsJobs,
             }
