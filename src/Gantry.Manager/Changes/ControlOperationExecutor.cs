@@ -33,7 +33,7 @@ internal sealed class ControlOperationExecutor(
             : report;
 
         Func<ChangeContext, StackChangeOutcome> Guard(DangerGuard guard) =>
-            context => guard.Check(context, apply(context));
+            context => guard.Check(context, RestoreGuard.Check(context, apply(context)));
     }
 
     private async ValueTask<StackChangeReport> CommitAsync(
