@@ -50,6 +50,22 @@ public sealed class NodeFailureTests
     }
 
     [Fact]
+    public async Task A_reboot_whose_drain_could_not_end_is_refused()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.RunAsync("node cordon one");
+        await cluster.DeployAsync(
+            "shop",
+            "{services: {web: {image: 'sim:runs', volumes: ['up:/up'], deploy: {replicas: 2}}}, volumes: {up: {}}}"
+        );
+        await cluster.RunAsync("node uncordon one");
+
+        var refusal = await cluster.RunAsync("node reboot two --force", ExitCode.Error);
+
+        Assert.Contains("replicas of shop_web", refusal.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_node_that_has_no_space_for_a_container_is_tried_only_once()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3);

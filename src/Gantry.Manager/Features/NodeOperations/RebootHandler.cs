@@ -11,7 +11,7 @@ using Gantry.Wire;
 
 namespace Gantry.Manager.Features.NodeOperations;
 
-/// <summary>Drains a node, reboots it, and gives it its earlier availability back.</summary>
+/// <summary>Drains a node, reboots it, and gives it its earlier availability back, also after a failure.</summary>
 internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(30);
@@ -43,6 +43,11 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
                 $"Manager {down.Name} is not reachable, so a reboot of {node.Name} could cost the managers their quorum. Repair or demote it first."
             );
 
+        if (DrainPlanBuilder.FindBlockingService(state, node, change.Now) is { } service)
+            throw ApiProblemFactory.CreateRefused(
+                $"Node {node.Name} cannot be drained: several replicas of {service} can run nowhere else, and a drain does not stop them all. Scale the service down first, or reboot on the machine itself."
+            );
+
         List<string> volumes =
         [
             .. DrainPlanBuilder.FindVolumes(state, node, change.Now).Select(volume => volume.Name),
@@ -58,13 +63,28 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
             NodeOperationEventType.RebootRequested,
             $"{change.Actor} requested a reboot of node {node.Name}."
         );
-        return new NodeOperationBatch(change).Add(NodeOperationType.Reboot, $"node/{node.Name}", node.Id, Timeout);
+        var batch = new NodeOperationBatch(change);
+        var reboot = batch.Add(NodeOperationType.Reboot, $"node/{node.Name}", node.Id, Timeout);
+        batch.Add(NodeOperationType.Reboot, reboot.Subject, node: null, 2 * Timeout, undo =>
+            undo with
+            {
+                IsRollback = true,
+                DependsOn = [reboot.Id],
+            }
+        );
+        return reboot;
     }
 
     public bool CanRun(NodeOperationType type) => type == NodeOperationType.Reboot;
 
     public async Task RunAsync(NodeOperationAttempt attempt, CancellationToken ct)
     {
+        if (attempt.Operation.IsRollback)
+        {
+            await attempt.UpdateAsync(change => RestoreAvailability(change, attempt.Operation.DependsOn[0]), ct);
+            return;
+        }
+
         var id = attempt.NodeId;
         if (attempt.Operation.Reboot is null)
         {
@@ -81,8 +101,14 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
             await Task.Delay(ReconnectDelay, time, ct);
         await attempt.WaitUntilAsync(state => state.Find(id) is null or { State: NodeState.Ready }, ct);
 
-        var availability = attempt.Operation.Reboot!.Availability;
-        await attempt.UpdateAsync(change => SetAvailability(change, id, availability), ct);
+        await attempt.UpdateAsync(change => RestoreAvailability(change, attempt.Operation.Id), ct);
+    }
+
+    private static void RestoreAvailability(ChangeContext change, int operation)
+    {
+        var state = change.Tx.State;
+        if (state.FindOperation(operation) is { NodeId: { } node, Reboot: { } start } && state.Find(node) is not null)
+            SetAvailability(change, node, start.Availability);
     }
 
     private static void SaveStart(ChangeContext change, int id, string bootId)

@@ -40,6 +40,21 @@ internal static class DrainPlanBuilder
             },
         ];
 
+    /// <returns>The full name of a service whose <see cref="DisruptionBudget"/> would keep a drain from ending; null if none would.</returns>
+    public static string? FindBlockingService(Snapshot state, Node node, DateTimeOffset now) =>
+        (
+            from task in state.GetTasksOnNode(node.Id)
+            where task is { IsInService: true, Slot: > 0, HostTask: null, Run: null }
+            group task by task.ServiceId into tasks
+            let service = state.Find(tasks.Key)
+            where
+                service is not null
+                && state.Nodes.Any(other => other.Id != node.Id && other.Availability != NodeAvailability.Drain)
+                && tasks.Count(task => FindReason(state, task, now) is not null)
+                    > DisruptionBudget.GetMaxUnavailable(service)
+            select service.FullName
+        ).FirstOrDefault();
+
     private static string DescribeNoTarget(Snapshot state, Node node, VolumeMovePlan plan) =>
         $"No other node can take it. {state.Nodes.Where(n => n.Id != node.Id).OrderByDescending(n => n.TakesTasks).Select(plan.FindProblem).FirstOrDefault()}".TrimEnd();
 

@@ -122,6 +122,20 @@ public sealed class NodeOperationTests
     }
 
     [Fact]
+    public async Task A_node_whose_reboot_fails_gets_its_tasks_back()
+    {
+        await using var rig = await StartAsync(_ => Done);
+        await rig.DeployShopAsync();
+        rig.Worker = command => command is NodeCommand.Reboot ? throw new IOException("No answer.") : "boot";
+
+        await SendAsync(rig, HttpMethod.Post, "/v1/nodes/n1/reboot", "{}");
+        await rig.WaitUntilAsync(state => state.CountReservingTasks(state.FindNode("n1")!.Id) == 0);
+        await SendAsync(rig, HttpMethod.Post, "/v1/operations/1/cancel", "{}");
+
+        await rig.WhenInServiceAsync("shop", 1);
+    }
+
+    [Fact]
     public async Task A_shared_volume_is_created_by_its_stack_but_not_by_a_deployer()
     {
         const string Compose =
