@@ -1,6 +1,7 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Leadership;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
@@ -49,9 +50,16 @@ internal sealed partial class BackupLoop(
                 await Store.UpdateAsync(tx => TryEnqueue(tx, handler, plan, now), ct);
         }
 
-        await ForgetObsoleteAsync(state, plans.Select(pair => pair.plan.Name), ct);
+        await ForgetObsoleteAsync(state, plans.Select(pair => pair.plan.Name).Concat(ListFailedChecks(state)), ct);
         return wait > MinInterval ? wait - MinInterval : TimeSpan.Zero;
     }
+
+    // A repository on another manager has no plan now, and is still damaged.
+    private static IEnumerable<string> ListFailedChecks(Snapshot state) =>
+        from repository in state.GetAll<BackupRepository>()
+        let check = state.GetBackupStatus(BackupStatus.MaintenancePrefix + repository.Name)
+        where check.Problem is not null && !state.IsOnRemovedNode(repository.Name)
+        select check.Name;
 
     // Their backups are kept.
     private async Task ForgetObsoleteAsync(Snapshot state, IEnumerable<string> plans, CancellationToken ct)

@@ -145,7 +145,7 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
                 ),
         };
 
-    // Once is enough unless others write to its volumes: equal backups would only displace those from before the stop.
+    // Once for each storage is enough unless others write to its volumes: equal backups would only displace those from before the stop.
     private static bool NeedsBackupWhileIdle(
         Snapshot state,
         BackupStatus status,
@@ -156,11 +156,22 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
         var sources = VolumeBackupSource.FindAll(state, service, policy).FindAll(source => source.Node is not null);
         if (sources is [] || state.GetTasks(service.Id).Any(task => task.HoldsResources))
             return false;
-        var isSaved = status.LastSuccessAt >= service.UpdatedAt;
+        var isSaved =
+            status.LastSuccessAt >= service.UpdatedAt
+            && status
+                .Locations.Select(state.FindBackup)
+                .All(backup => backup is null || IsInCurrentStorage(state, backup));
         return !isSaved
             || sources
                 .SelectMany(source => state.FindUses(source.Volume))
                 .Any(use => !VolumeBackupSource.IsIdle(use.Service));
+    }
+
+    private static bool IsInCurrentStorage(Snapshot state, VolumeBackup backup)
+    {
+        var (used, current) = (state.GetRepository(backup).S3, state.GetBackupSettings().S3);
+        return (used?.Endpoint, used?.Url) == (current?.Endpoint, current?.Url)
+            && !state.IsOnRemovedNode(backup.Repository);
     }
 
     private DateTimeOffset? GetNextOccurrence(DateTimeOffset after) =>

@@ -2,6 +2,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
+using Gantry.Model.Backups;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
@@ -68,6 +69,8 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
     {
         if (FindVolumeData(state, node) is var (loss, _))
             yield return $"{loss} To get the data back, join the machine again.";
+        if (DescribeBackups(state, node) is { } backups)
+            yield return backups;
         if (node.State is NodeState.Suspected or NodeState.Incompatible && state.CountReservingTasks(node.Id) > 0)
             yield return $"The containers on {node.Name} may run beside their replacements until its worker reaches a manager. Stop the worker there, and run 'gantry worker uninstall'.";
     }
@@ -87,7 +90,24 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
     }
 
     private static string? DescribeVolumeData(Snapshot state, Node node) =>
-        FindVolumeData(state, node) is var (loss, fix) ? $"{loss} {fix}, or retry with --force." : null;
+        FindVolumeData(state, node) is var (loss, fix) ? $"{loss} {fix}, or retry with --force."
+        : DescribeBackups(state, node) is { } backups
+            ? $"{backups} Make new ones first with 'gantry backup run STACK', or retry with --force."
+        : null;
+
+    // Without S3, backups are on the disk of the manager that led when they were made.
+    private static string? DescribeBackups(Snapshot state, Node node)
+    {
+        var services = state
+            .GetAll<VolumeBackup>()
+            .GroupBy(backup => backup.Service, (_, backups) => backups.MaxBy(backup => backup.CreatedAt)!)
+            .Where(newest => state.FindByName<BackupRepository>(newest.Repository)?.Manager == node.Id)
+            .Select(newest => newest.Service)
+            .ToList();
+        return services.Count == 0
+            ? null
+            : $"The newest backups of {string.Join(", ", services)} are on the disk of node {node.Name}, and cannot be restored after its removal.";
+    }
 
     private static (string Loss, string Fix)? FindVolumeData(Snapshot state, Node node)
     {

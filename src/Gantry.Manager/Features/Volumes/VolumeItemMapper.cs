@@ -52,10 +52,11 @@ internal static class VolumeItemMapper
             .OrderBy(user => user.FullName, StringComparer.Ordinal)
             .ToLookup(user => user.Volume, user => user.FullName);
 
-    /// <summary>Returns when each volume was backed up, and when each service was dumped. Other lineages do not count.</summary>
+    /// <summary>Returns when each volume was backed up, and when each service was dumped. Other lineages and lost backups do not count.</summary>
     private static ILookup<(string Name, bool IsDump), DateTimeOffset?> GetBackupTimes(Snapshot state) =>
         state
             .GetAll<VolumeBackup>()
+            .Where(backup => !state.IsOnRemovedNode(backup.Repository))
             .SelectMany(backup => backup.Snapshots, (backup, snapshot) => (backup, snapshot))
             .Where(pair => !state.IsOtherLineage(pair.backup, pair.snapshot))
             .ToLookup(

@@ -21,6 +21,10 @@ internal static class VolumeBackupQueries
                 )
                 .MaxBy(backup => backup.CreatedAt);
 
+        /// <summary>Whether the repository is on the disk of a manager that has left the cluster.</summary>
+        public bool IsOnRemovedNode(string repository) =>
+            state.FindByName<BackupRepository>(repository)?.Manager is { } manager && state.Find(manager) is null;
+
         /// <returns>The volume's standby copy; null if no node of the cluster reports it.</returns>
         public VolumeStandby? FindStandby(Volume volume) =>
             volume.Standby is { } standby

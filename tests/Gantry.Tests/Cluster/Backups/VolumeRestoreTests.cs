@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Tests.Cluster.Simulation;
@@ -107,6 +108,44 @@ public sealed class VolumeRestoreTests
             ["backup_failed shop StoreProblem", "drill_failed shop_db Failed"],
             await shop.Cluster.ListConditionsAsync()
         );
+    }
+
+    [Fact]
+    public async Task The_daily_check_finds_a_changed_byte_in_the_stored_data()
+    {
+        await using var shop = await Shop.StartAsync("{backup: {schedule: 'off'}}");
+        shop.Write(Convert.ToBase64String(RandomNumberGenerator.GetBytes(100_000)));
+        await shop.BackUpAsync();
+        var pack = Directory
+            .GetFiles($"{shop.Repository}/data", "*", SearchOption.AllDirectories)
+            .MaxBy(file => new FileInfo(file).Length)!;
+        var bytes = await File.ReadAllBytesAsync(pack, TestContext.Current.CancellationToken);
+        bytes[1000] ^= 1;
+        File.Delete(pack);
+        await File.WriteAllBytesAsync(pack, bytes, TestContext.Current.CancellationToken);
+
+        await shop.Cluster.SkipAsync(TimeSpan.FromHours(25));
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(["backup_failed shop StoreProblem"], await shop.Cluster.ListConditionsAsync());
+    }
+
+    [Fact]
+    public async Task A_stopped_stack_does_not_start_while_it_is_restored()
+    {
+        await using var shop = await Shop.StartAsync(Policy);
+        await shop.BackUpAsync();
+        shop.Write("second");
+        await shop.RunAsync("stack stop shop");
+        shop.Home.Engine.Gate.Duration = call => TimeSpan.FromSeconds(call.Operation == "create volume" ? 5 : 0);
+        await shop.RunAsync("backup restore shop --yes --detach");
+
+        await shop.RunAsync("stack start shop", ExitCode.Error);
+        await shop.RunAsync("deploy shop --yes", ExitCode.Error);
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+        await shop.RunAsync("stack start shop");
+
+        Assert.Equal(["first", "first"], Shop.Read(shop.Home));
     }
 
     [Fact]

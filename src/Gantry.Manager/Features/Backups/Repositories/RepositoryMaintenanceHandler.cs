@@ -15,6 +15,9 @@ internal sealed class RepositoryMaintenanceHandler(
     BackupCatalog catalog
 ) : BackupPlanHandler(clock)
 {
+    private const long MinSubsetBytes = 1L << 30;
+    private const int MaxSubsets = 30;
+
     public override NodeOperationType Type => NodeOperationType.MaintainRepository;
 
     /// <summary>Stops a run, and requests the next one.</summary>
@@ -53,7 +56,7 @@ internal sealed class RepositoryMaintenanceHandler(
         var record = attempt.State.FindByName<BackupRepository>(plan.Name[BackupStatus.MaintenancePrefix.Length..])!;
         try
         {
-            await MaintainAsync(record, ct);
+            await MaintainAsync(record, SelectSubset(attempt.State, record, plan.Status), ct);
         }
         catch (Exception ex) when (ex is BackupException or ResticException && IsObsolete(attempt.State, record))
         {
@@ -71,7 +74,22 @@ internal sealed class RepositoryMaintenanceHandler(
         return new([]);
     }
 
-    private async Task MaintainAsync(BackupRepository record, CancellationToken ct)
+    // Later backups reuse the stored data of unchanged files, so only reading it finds damage. A part that has failed is read
+    // again, until it passes.
+    private static string SelectSubset(Snapshot state, BackupRepository record, BackupStatus status)
+    {
+        var bytes = state
+            .GetAll<VolumeBackup>()
+            .Where(backup => backup.Repository == record.Name)
+            .SelectMany(backup => backup.Snapshots)
+            .GroupBy(snapshot => snapshot.Volume)
+            .Sum(snapshots => snapshots.Max(snapshot => snapshot.Bytes));
+        var subsets = Math.Clamp(bytes / MinSubsetBytes, 1, MaxSubsets);
+        var day = (status.LastSuccessAt ?? record.CreatedAt).UtcTicks / TimeSpan.TicksPerDay;
+        return $"{(day % subsets) + 1}/{subsets}";
+    }
+
+    private async Task MaintainAsync(BackupRepository record, string subset, CancellationToken ct)
     {
         using var repository = await repositories.OpenAsync(record, ct);
         await catalog.SyncAsync(repository, BackupCatalog.AllServices, ct);
@@ -81,7 +99,7 @@ internal sealed class RepositoryMaintenanceHandler(
         var restic = repository.Restic with { IsLowPriority = true };
         try
         {
-            await restic.RunAsync(["check"], ct);
+            await restic.RunAsync(["check", $"--read-data-subset={subset}"], ct);
             await restic.RunAsync(["prune"], ct);
         }
         catch (ResticException ex) when (ex.IsLocked)

@@ -1,0 +1,73 @@
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Tests.Cluster.Simulation;
+using Gantry.Tests.Testing;
+
+namespace Gantry.Tests.Cluster.Backups;
+
+/// <summary>Without S3, backups are on the disk of the manager that led when they were made.</summary>
+[Collection(nameof(InProcess))]
+public sealed class FormerLeaderTests
+{
+    [Fact]
+    public async Task Its_removal_needs_force_and_a_stopped_service_is_then_saved_again()
+    {
+        await using var cluster = await StartAsync();
+        await cluster.RunAsync("stack stop shop");
+        await PassAsync(cluster, hours: 1);
+        await cluster.RunAsync("node demote one");
+        await cluster.RunAsync("node drain one");
+
+        var refusal = await cluster.RunAsync("node rm one", ExitCode.Error);
+        Assert.Contains("backups of shop_db", refusal.Error, StringComparison.Ordinal);
+        await cluster.RunAsync("node rm one --force");
+        cluster["one"].PowerOff();
+        Assert.Null((await cluster.ListAsync<VolumeItem>("volume ls")).Single().BackedUpAt);
+
+        await PassAsync(cluster, hours: 1);
+        Assert.Equal("42 apples", (await cluster.RunAsync("backup cat shop_data order")).Out);
+    }
+
+    [Fact]
+    public async Task Its_damaged_repository_stays_a_condition()
+    {
+        await using var cluster = await StartAsync();
+        await cluster.RunAsync("stack stop shop");
+        await PassAsync(cluster, hours: 1);
+        var repository = Directory.GetDirectories($"{cluster["one"].Settings.DataDirectory}/backups/restic").Single();
+        foreach (var pack in Directory.GetFiles($"{repository}/shop/data", "*", SearchOption.AllDirectories))
+            File.Delete(pack);
+        await PassAsync(cluster, hours: 25);
+
+        await cluster.RunAsync("cluster transfer-leader three");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+
+        Assert.Contains("backup_failed shop StoreProblem", await cluster.ListConditionsAsync());
+    }
+
+    private static async Task PassAsync(TestCluster cluster, int hours)
+    {
+        await cluster.SkipAsync(TimeSpan.FromHours(hours));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+    }
+
+    private static async Task<TestCluster> StartAsync()
+    {
+        await Restic.SkipIfMissingAsync();
+        var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
+        await cluster.DeployAsync(
+            "shop",
+            """
+            services:
+              db:
+                image: sim:runs
+                volumes: ["data:/d"]
+                deploy: {placement: {constraints: [node.hostname == two]}}
+                x-gantry: {backup: {schedule: "@hourly"}}
+            volumes: {data: {}}
+            """
+        );
+        cluster.RunningContainers().Single().WriteFile("/d/order", "42 apples");
+        return cluster;
+    }
+}
