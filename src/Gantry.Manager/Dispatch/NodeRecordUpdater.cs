@@ -310,11 +310,10 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
 
     private Node WithUsage(Node node, NodeResourceUsage usage)
     {
-        var isDiskFull = NodeDiskPressureDetector.IsFull(node.IsDiskFull, usage.DiskUsedBytes, node.Facts.DiskBytes);
-        var isMore =
-            Math.Max(usage.DiskUsedBytes, node.Usage.DiskUsedBytes) > WatchedDiskShare * node.Facts.DiskBytes
-            && node.Facts.DiskBytes > 0
-            && Math.Abs(usage.DiskUsedBytes - node.Usage.DiskUsedBytes) >= NotableDiskShare * node.Facts.DiskBytes;
+        var before = NodeDiskPressureDetector.GetShare(node);
+        var after = NodeDiskPressureDetector.GetShare(node with { Usage = usage });
+        var isDiskFull = NodeDiskPressureDetector.IsFull(node.IsDiskFull, after);
+        var isMore = Math.Max(before, after) > WatchedDiskShare && Math.Abs(after - before) >= NotableDiskShare;
         if (isDiskFull != node.IsDiskFull || isMore || IsNotable(node, usage))
             node = node with { IsDiskFull = isDiskFull, Usage = usage };
         return node with

@@ -20,14 +20,16 @@ internal static class NodeDiskPressureDetector
     private const double RecoveredShare = 0.9;
 
     /// <param name="wasFull">The previous result.</param>
-    /// <returns>False when a value is unknown.</returns>
-    public static bool IsFull(bool wasFull, long usedBytes, long bytes) =>
-        usedBytes > 0 && bytes > 0 && (double)usedBytes / bytes >= (wasFull ? RecoveredShare : FullShare);
+    /// <param name="share">See <see cref="GetShare"/>.</param>
+    public static bool IsFull(bool wasFull, double share) => share >= (wasFull ? RecoveredShare : FullShare);
 
     /// <summary>Whether users are warned of the disk.</summary>
     public static bool IsFilling(Node node) => node.IsDiskFull || GetShare(node) >= FillingShare;
 
-    /// <returns>From 0 to 1; 0 if it is unknown.</returns>
+    /// <returns>The used share of the space or of the inodes, whichever is higher: from 0 to 1; 0 if it is unknown.</returns>
     public static double GetShare(Node node) =>
-        node.Facts.DiskBytes > 0 ? Math.Min(1, (double)node.Usage.DiskUsedBytes / node.Facts.DiskBytes) : 0;
+        Math.Max(
+            node.Facts.DiskBytes > 0 ? Math.Min(1, (double)node.Usage.DiskUsedBytes / node.Facts.DiskBytes) : 0,
+            node.Usage.DiskInodeShare ?? 0
+        );
 }

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.Nodes;
 
 /// <summary>
@@ -11,6 +13,10 @@ public sealed record NodeResourceUsage(double CpuShare, long MemoryUsedBytes)
 
     /// <summary>Usage of the disk that holds the engine's images and volumes. 0 when unknown.</summary>
     public long DiskUsedBytes { get; init; }
+
+    /// <summary>The used share of that disk's inodes, from 0 to 1. Null while less than half are used.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public double? DiskInodeShare { get; init; }
 
     /// <summary>The kernel's load average over the last minute.</summary>
     public double LoadOneMinute { get; init; }

@@ -119,10 +119,13 @@ internal sealed class NodeStatusCollector(
     }
 
     private NodeResourceUsage GetUsage() =>
-        usage() with
-        {
-            DiskUsedBytes = _known is { } known ? HostDiskUsageReader.GetUsedBytes(known.Folder) : 0,
-        };
+        _known is { Folder: var folder }
+            ? usage() with
+            {
+                DiskUsedBytes = HostDiskUsageReader.GetUsedBytes(folder),
+                DiskInodeShare = HostDiskUsageReader.FindHighInodeShare(folder),
+            }
+            : usage();
 
     public NodeReport WithUsage(NodeReport report) => report with { Usage = GetUsage(), Tasks = tasks() };
 

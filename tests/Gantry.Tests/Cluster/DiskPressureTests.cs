@@ -21,6 +21,19 @@ public sealed class DiskPressureTests
         Assert.Equal(["disk_filling one DiskUsageHigh"], await cluster.ListConditionsAsync());
     }
 
+    [Fact]
+    public async Task A_disk_that_runs_out_of_inodes_is_filling_although_it_has_space()
+    {
+        await using var disk = await Ext4Disk.MountAsync(mebibytes: 64, inodes: 1024);
+        await using var cluster = await StartAsync(disk);
+
+        foreach (var index in Enumerable.Range(0, 880))
+            await File.WriteAllTextAsync($"{disk.Folder}/{index}", "", TestContext.Current.CancellationToken);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(["disk_filling one DiskUsageHigh"], await cluster.ListConditionsAsync());
+    }
+
     [Theory]
     [InlineData(true, false, "v3 v4 v5")]
     [InlineData(true, true, "v3 v4 v5")]

@@ -15,11 +15,12 @@ internal sealed class Ext4Disk : IAsyncDisposable
     private string Ballast => $"{Folder}/ballast";
 
     /// <param name="reservedPercent">The part that only root can use.</param>
-    public static async Task<Ext4Disk> MountAsync(int mebibytes, int reservedPercent = 0)
+    /// <param name="inodes">How many files it can have; 0 for the default.</param>
+    public static async Task<Ext4Disk> MountAsync(int mebibytes, int reservedPercent = 0, int inodes = 0)
     {
         var disk = new Ext4Disk();
         await disk.RunAsync(
-            $"mkdir disk; truncate -s {mebibytes}M image; mkfs.ext4 -q -m {reservedPercent} image; mount -o loop image disk; rmdir disk/lost+found"
+            $"mkdir disk; truncate -s {mebibytes}M image; mkfs.ext4 -q -m {reservedPercent} -N {inodes} image; mount -o loop image disk; rmdir disk/lost+found"
         );
         return disk;
     }

@@ -1,3 +1,5 @@
+using Gantry.Worker.Volumes.Files;
+
 namespace Gantry.Worker.Docker.Usage;
 
 /// <summary>Measures how full a disk is.</summary>
@@ -14,14 +16,26 @@ internal static class HostDiskUsageReader
         return disk.TotalSize - disk.TotalFreeSpace;
     }
 
+    /// <returns>From 0 to 1; null if less than half of the inodes are used, or the file system has no fixed number.</returns>
+    public static double? FindHighInodeShare(string folder)
+    {
+        // source: statfs(2), f_files and f_ffree
+        Span<long> status = stackalloc long[16];
+        if (LibC.GetFileSystemStatus(folder, status) < 0 || status[5] <= 0)
+            return null;
+        return 1 - ((double)status[6] / status[5]) is >= 0.5 and var share ? Math.Round(share, 2) : null;
+    }
+
     /// <param name="folder">
     /// Any folder on the disk. Null, or a folder that does not exist (an engine elsewhere), gives null.
     /// </param>
-    /// <returns>The used share, from 0 to 1, of the space available to users other than root.</returns>
+    /// <returns>The used share, from 0 to 1, of the space available to users other than root, or of the inodes.</returns>
     public static double? GetUsedShare(string? folder)
     {
         if (folder is null || !Directory.Exists(folder))
             return null;
-        return GetUsableBytes(folder) is > 0 and var size ? (double)GetUsedBytes(folder) / size : null;
+        return GetUsableBytes(folder) is > 0 and var size
+            ? Math.Max((double)GetUsedBytes(folder) / size, FindHighInodeShare(folder) ?? 0)
+            : null;
     }
 }

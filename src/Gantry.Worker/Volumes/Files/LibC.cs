@@ -84,6 +84,9 @@ internal static partial class LibC
     [LibraryImport(Library, EntryPoint = "fstatfs", SetLastError = true)]
     public static partial int GetFileSystemStatus(SafeFileHandle file, Span<long> status);
 
+    [LibraryImport(Library, EntryPoint = "statfs", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int GetFileSystemStatus(string path, Span<long> status);
+
     [LibraryImport(Library, EntryPoint = "readlinkat", SetLastError = true)]
     public static partial nint ReadLink(SafeFileHandle folder, byte[] name, Span<byte> buffer, nuint size);
 

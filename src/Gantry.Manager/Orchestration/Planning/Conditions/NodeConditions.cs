@@ -172,7 +172,7 @@ internal static class NodeConditions
                 node,
                 ConditionType.DiskFilling,
                 node.IsDiskFull ? ConditionReason.DiskFull : ConditionReason.DiskUsageHigh,
-                $"disk {NodeDiskPressureDetector.GetShare(node) * 100:0} % full{(node.IsDiskFull ? ": it cannot pull new images" : "")}",
+                $"disk {NodeDiskPressureDetector.GetShare(node) * 100:0} % full{(node.Usage.DiskInodeShare >= NodeDiskPressureDetector.GetShare(node) ? " by its number of files (df -i)" : "")}{(node.IsDiskFull ? ": it cannot pull new images" : "")}",
                 $"Free some space.{DescribeKeptCopies(state, node)} To remove unused images: gantry image prune"
             ) with
             {
