@@ -63,10 +63,14 @@ internal static class BackupRetention
 
     /// <returns>The last backup of the same data before this one, in its repository; null if there is none.</returns>
     public static VolumeBackup? FindPrevious(IEnumerable<VolumeBackup> backups, VolumeBackup added) =>
+        FindPreviousAnywhere(backups.Where(other => other.Repository == added.Repository), added);
+
+    /// <summary>Like <see cref="FindPrevious"/>, but also from before a change of the storage or of the leader.</summary>
+    public static VolumeBackup? FindPreviousAnywhere(IEnumerable<VolumeBackup> backups, VolumeBackup added) =>
         backups
             .Where(other =>
                 other.CreatedAt < added.CreatedAt
-                && IsSameSeries(added, other)
+                && added.HasSameVolumes(other)
                 && other.GetVersion().Lineage == added.GetVersion().Lineage
             )
             .MaxBy(other => other.CreatedAt);
@@ -145,13 +149,11 @@ internal static class BackupRetention
         RetentionTerm.Continue(previous: null, spec.Backup ?? VolumeBackupPolicy.Default, now);
 
     private static bool CanDisplace(VolumeBackup added, VolumeBackup other, ClusterRestore? lastRestore) =>
-        IsSameSeries(added, other)
+        added.Repository == other.Repository
+        && added.HasSameVolumes(other)
         && other.GetVersion().IsSupersededBy(added.GetVersion())
         && lastRestore?.HasUndone(other.CreatedAt) is not true
         && GetVolumesWithFiles(other).SetEquals(GetVolumesWithFiles(added));
-
-    private static bool IsSameSeries(VolumeBackup one, VolumeBackup other) =>
-        one.Repository == other.Repository && one.HasSameVolumes(other);
 
     private static bool HasPassedDrill(VolumeBackup backup) => backup.Drill is { Problem: null };
 

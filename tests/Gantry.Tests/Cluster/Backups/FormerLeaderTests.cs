@@ -45,6 +45,22 @@ public sealed class FormerLeaderTests
         Assert.Contains("backup_failed shop StoreProblem", await cluster.ListConditionsAsync());
     }
 
+    [Fact]
+    public async Task Its_last_backup_shows_that_the_volume_was_emptied()
+    {
+        await using var cluster = await StartAsync();
+        var good = (await cluster.RunAsync("backup run shop_db")).Out.Trim();
+        await cluster.RunAsync("cluster transfer-leader three");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+        cluster.RunningContainers().Single().WriteFile("/d/order", "");
+
+        await cluster.RunAsync("backup run shop_db");
+        Assert.Equal(["backup_shrunk shop_db SizeFell"], await cluster.ListConditionsAsync());
+
+        await cluster.RunAsync($"backup accept-shrink {good}");
+        Assert.Empty(await cluster.ListConditionsAsync());
+    }
+
     private static async Task PassAsync(TestCluster cluster, int hours)
     {
         await cluster.SkipAsync(TimeSpan.FromHours(hours));

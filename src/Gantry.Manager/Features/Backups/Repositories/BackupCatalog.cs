@@ -224,8 +224,9 @@ internal sealed class BackupCatalog(
         RunLockedAsync(() => DeleteAsync(repository, backup, ct), ct);
 
     /// <summary>Adds a hold to a backup or removes it, and records the event.</summary>
+    /// <param name="repository">Null to change only the store, for a repository in which no backup expires now.</param>
     public Task SetHoldAsync(
-        OpenRepository repository,
+        OpenRepository? repository,
         VolumeBackup backup,
         BackupHold hold,
         bool holds,
@@ -335,22 +336,29 @@ internal sealed class BackupCatalog(
     {
         if (added.IsPinned)
             await repository.WriteLinesAsync(OpenRepository.Holds, BackupHold.Pin.GetFileName(added), [], ct);
-        if (
-            previous is { Stack: not BackupRepository.Registry }
-            && BackupRetention.DescribeShrink(previous, added) is { } shrink
-        )
-            await WriteHoldAsync(
-                repository,
-                previous,
-                BackupHold.Shrink,
-                holds: true,
-                new ClusterEvent(clock.GetUtcNow(), BackupEventType.Shrunk, shrink),
-                ct
-            );
+        if (added.Stack == BackupRepository.Registry)
+            return;
+        VolumeBackup?[] earlier =
+        [
+            previous,
+            BackupRetention.FindPreviousAnywhere(store.Current.GetAll<VolumeBackup>(), added),
+        ];
+        foreach (var before in earlier.OfType<VolumeBackup>().DistinctBy(backup => backup.Id))
+        {
+            if (BackupRetention.DescribeShrink(before, added) is { } shrink)
+                await WriteHoldAsync(
+                    before.Repository == added.Repository ? repository : null,
+                    before,
+                    BackupHold.Shrink,
+                    holds: true,
+                    new ClusterEvent(clock.GetUtcNow(), BackupEventType.Shrunk, shrink),
+                    ct
+                );
+        }
     }
 
     private async Task WriteHoldAsync(
-        OpenRepository repository,
+        OpenRepository? repository,
         VolumeBackup backup,
         BackupHold hold,
         bool holds,
@@ -360,9 +368,9 @@ internal sealed class BackupCatalog(
     {
         if (store.Current.FindBackup(backup.Id) is null)
             throw new BackupException($"Backup {backup.Id} has just expired, or was removed.");
-        if (holds)
+        if (repository is not null && holds)
             await repository.WriteLinesAsync(OpenRepository.Holds, hold.GetFileName(backup), [], ct);
-        else
+        else if (repository is not null)
             await DeleteHoldsAsync(repository, backup, [hold], ct);
         await store.UpdateAsync(
             tx =>
@@ -377,6 +385,10 @@ internal sealed class BackupCatalog(
     private async Task ReadHoldsAsync(OpenRepository repository, List<VolumeBackup> backups, CancellationToken ct)
     {
         var files = await repository.ListAsync(OpenRepository.Holds, ct);
+
+        // A shrink that a backup in another repository has shown is only in the store.
+        if (repository.Record.Name != repositories.GetCurrentName(store.Current, repository.Record.Stack))
+            files.UnionWith(backups.Where(backup => backup.PrecedesShrink).Select(BackupHold.Shrink.GetFileName));
         foreach (var changed in backups.Where(backup => BackupHold.Apply(backup, files) != backup))
             await store.UpdateAsync(tx => Update(tx, changed.Id, current => BackupHold.Apply(current, files)), ct);
     }

@@ -153,7 +153,11 @@ internal sealed class VolumeBackupRoutes(
         var backup = GetBackup(state, request);
         if (!request.IsDryRun && hold.Set(backup, holds) != backup)
         {
-            using var repository = await repositories.OpenAsync(state.GetRepository(backup), ct);
+            var record = state.GetRepository(backup);
+            using var repository =
+                hold == BackupHold.Shrink && !repositories.CanOpen(record)
+                    ? null
+                    : await repositories.OpenAsync(record, ct);
             var message = $"{request.Actor} {action} backup {backup.Id} of {backup.Service}.";
             await catalog.SetHoldAsync(
                 repository,
