@@ -19,6 +19,7 @@ public sealed record Condition(string Kind, string Subject, string Type, string 
     public const string OfService = "service";
     public const string OfVolume = "volume";
     public const string OfCertificate = "certificate";
+    public const string OfToken = "token";
 
     public ConditionStatus Status { get; init; }
 

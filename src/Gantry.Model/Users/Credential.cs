@@ -44,6 +44,10 @@ public sealed record Credential(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPollOnly { get; init; }
 
+    /// <summary>Whether a login has created it, so that its holder only has to log in again when it expires.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsFromLogin { get; init; }
+
     /// <summary>Accurate to a few minutes. Null: never used.</summary>
     public DateTimeOffset? LastUsedAt { get; init; }
 

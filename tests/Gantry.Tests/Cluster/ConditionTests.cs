@@ -176,6 +176,46 @@ public sealed class ConditionTests
     }
 
     [Fact]
+    public async Task A_token_that_a_program_uses_is_announced_until_it_has_a_successor()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await using var alerts = await AlertReceiver.StartAsync(cluster);
+        cluster.Client.Input = "a long enough password";
+        await cluster.RunAsync("user create ana --role viewer --password-stdin");
+        await cluster.RunAsync("token create unused --user ana --ttl 30d");
+        foreach (var options in new[] { "ci --ttl 30d", "one-job --ttl 7d" })
+        {
+            cluster.Client["GANTRY_TOKEN"] = (await cluster.RunAsync($"token create {options} --user ana")).Out.Trim();
+            await cluster.RunAsync("stack ls");
+            cluster.Client["GANTRY_TOKEN"] = "";
+        }
+
+        var id = (await cluster.ListAsync<UserCredentialItem>("token ls")).Single(token => token.Name == "ci").Id;
+        await PassAsync(days: 6);
+        await PassAsync(days: 16);
+        Assert.Empty(alerts.Keys);
+
+        await PassAsync(days: 1);
+        Assert.Equal([$"token_expiring {id}"], alerts.Keys);
+        Assert.Matches(@"ci +ana", (await cluster.RunAsync(alerts.Open.Single().Fix.Split(": gantry ")[^1])).Out);
+
+        // A new credential removes those that have expired.
+        await PassAsync(days: 8);
+        await cluster.RunAsync("token create other --user ana");
+        Assert.Equal([$"token_expiring {id} NotRenewed"], await cluster.ListConditionsAsync());
+
+        await cluster.RunAsync("token create ci --user ana");
+        await PassAsync(days: 0);
+        Assert.Empty(alerts.Open);
+
+        async Task PassAsync(int days)
+        {
+            await cluster.SkipAsync(TimeSpan.FromDays(days));
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(45));
+        }
+    }
+
+    [Fact]
     public async Task A_promotion_warns_of_a_database_that_must_run_on_a_worker()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 2);

@@ -62,6 +62,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.SourceUnreachable] = "Stack {0} cannot follow its repository",
         [ConditionType.StandbyBehind] = "The standby copy of {0} is behind",
         [ConditionType.TasksRejected] = "Node {0} could not start a task",
+        [ConditionType.TokenExpiring] = "Token {0} expires",
         [ConditionType.VolumeUnavailable] = "Volume {0} cannot be used",
     };
 
@@ -206,6 +207,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
                     or ConditionType.BackupFailed
                     or ConditionType.DrillFailed
                     or ConditionType.CertificateExpiring
+                    or ConditionType.TokenExpiring
                     or ConditionType.NodeCloned
             } => TimeSpan.Zero,
             _ => Grace,

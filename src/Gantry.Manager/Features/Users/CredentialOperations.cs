@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -242,6 +243,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
         {
             Roles = request.Roles ?? [],
             IsPollOnly = request.IsPollOnly,
+            IsFromLogin = type == EventType.UserLoggedIn,
             Labels = request.Labels ?? ReadOnlyDictionary<string, string>.Empty,
             SecretHash = ComputeHash(encoded.Secret),
             Secret = kind == CredentialKind.AccessKey ? cipher.Seal(Encoding.ASCII.GetBytes(encoded.Secret)) : [],
@@ -253,7 +255,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
                     throw ApiProblemFactory.CreateRefused(
                         $"User '{user}' not found. A token must belong to a user: name one with --user. List users with 'gantry user ls'."
                     );
-                foreach (var old in tx.State.Credentials.Where(c => c.ExpiresAt <= now).ToList())
+                foreach (var old in tx.State.Credentials.Where(c => TokenConditions.IsForgotten(c, now)).ToList())
                     tx.Remove(old);
                 tx.Put(created);
                 tx.AddEvent(

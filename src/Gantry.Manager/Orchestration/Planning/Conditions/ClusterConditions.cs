@@ -12,7 +12,7 @@ internal static class ClusterConditions
     public const string StoreFix =
         "Check the manager with 'gantry health'. If its disk is full, free some space, or remove the stack that fills it.";
 
-    private static readonly TimeSpan CertificateWarning = TimeSpan.FromDays(14);
+    private static readonly TimeSpan ExpiryWarning = TimeSpan.FromDays(14);
 
     public static List<Condition> Derive(Snapshot state, ManagerObservations seen) =>
         [
@@ -30,7 +30,12 @@ internal static class ClusterConditions
             .. SourceConditions.Derive(state),
             .. BackupConditions.Derive(state, seen.Now),
             .. DeriveForCertificates(state, seen.Now),
+            .. TokenConditions.Derive(state, seen.Now),
         ];
+
+    /// <summary>Returns when an expiry is announced: 14 days ahead, but not before the last quarter of the lifetime.</summary>
+    public static DateTimeOffset GetWarningTime(DateTimeOffset validFrom, DateTimeOffset validUntil) =>
+        validUntil - new[] { ExpiryWarning, (validUntil - validFrom) / 4 }.Min();
 
     private static IEnumerable<Condition> DeriveForCluster(Snapshot state, ManagerObservations seen)
     {
@@ -134,8 +139,7 @@ internal static class ClusterConditions
                 state.FindCertificate(GeneratedIngressCertificateNames.GetAcmeName(wildcard))?.ValidUntil
                 > certificate.ValidUntil
             )
-        let since = certificate.ValidUntil
-            - new[] { CertificateWarning, (certificate.ValidUntil - certificate.ValidFrom) / 4 }.Min()
+        let since = GetWarningTime(certificate.ValidFrom, certificate.ValidUntil)
         where since < now
         select new Condition(
             Condition.OfCertificate,
