@@ -8,7 +8,7 @@ namespace Gantry.Manager.State;
 /// </summary>
 internal static class NodeDiskPressureDetector
 {
-    private const double FillingShare = 0.85;
+    public const double FillingShare = 0.85;
 
     // A worker removes unused images from 85 % on, so a disk this full is full of something else.
     private const double FullShare = 0.95;

@@ -11,4 +11,7 @@ public sealed record ManagerPing(string MemberId, string Version, EtcdMemberStat
 
     /// <summary>Where the sender's etcd member is now. Null from an older version.</summary>
     public string? PeerUrl { get; init; }
+
+    /// <summary>How full the disk of the manager's data directory is, from 0 to 1. Null if that is unknown.</summary>
+    public double? DiskShare { get; init; }
 }

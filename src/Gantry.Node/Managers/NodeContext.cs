@@ -4,6 +4,7 @@ using Gantry.Nodes.Replication;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
 using Gantry.Nodes.Workers;
+using Gantry.Worker.Docker.Usage;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Nodes.Managers;
@@ -27,6 +28,9 @@ internal sealed record NodeContext(ServerSettings Settings, NodePlatform Platfor
 
     public DataDirectoryRestorer Restorer =>
         new(DataDirectory, Version, Time, Logs.CreateLogger<DataDirectoryRestorer>()) { NodeName = Settings.Name };
+
+    /// <summary>Returns how full the disk of the data directory is, from 0 to 1; null if that is unknown.</summary>
+    public double? GetDiskShare() => HostDiskUsageReader.GetUsedShare(DataDirectory);
 
     /// <inheritdoc cref="EtcdBinary.Find"/>
     public string? FindEtcd() => Platform.Etcd.FindBinary(Settings.Replication, DataDirectory);

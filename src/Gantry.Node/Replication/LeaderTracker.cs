@@ -38,6 +38,9 @@ internal sealed class LeaderTracker(
     /// <inheritdoc cref="ManagerPing.PeerUrl"/>
     public string? PeerUrl { get; init; }
 
+    /// <inheritdoc cref="ManagerPing.DiskShare"/>
+    public required Func<double?> GetDiskShare { get; init; }
+
     /// <summary>How long requests wait for a leader.</summary>
     public TimeSpan MaxWait => 16 * etcd.ElectionTimeout;
 
@@ -157,6 +160,7 @@ internal sealed class LeaderTracker(
         {
             Address = ownAddress,
             PeerUrl = PeerUrl,
+            DiskShare = GetDiskShare(),
         };
         try
         {

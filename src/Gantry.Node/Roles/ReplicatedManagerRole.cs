@@ -48,6 +48,7 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
             {
                 Version = node.Version,
                 PeerUrl = node.Settings.PeerUrl,
+                GetDiskShare = node.GetDiskShare,
             };
             await RunMemberAsync(new ManagerReplica(etcd, tracker, keys, client), recovery, ct);
             dismissedInEpoch = tracker.Dismissed.IsCompleted ? await tracker.Dismissed : null;

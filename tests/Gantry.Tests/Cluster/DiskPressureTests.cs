@@ -35,6 +35,28 @@ public sealed class DiskPressureTests
     }
 
     [Theory]
+    [InlineData("one")]
+    [InlineData("two")]
+    public async Task The_data_directory_of_a_leader_or_follower_is_watched_if_the_engine_has_another_disk(string leader)
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var disk = await cluster["one"].MoveToSmallDiskAsync();
+        var engine = cluster["one"].Engine;
+        engine.Info = engine.Info with { DockerRootDir = null };
+        await cluster["one"].RestartEngineAsync();
+        await cluster.JoinAsync(cluster.AddMachine());
+        await cluster.JoinAsync(cluster.AddMachine());
+        await cluster.RunAsync("node promote two three");
+        if (leader != "one")
+            await cluster.RunAsync($"cluster transfer-leader {leader}");
+
+        disk.Fill(leaving: 4 << 20);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(["disk_filling one DiskUsageHigh"], await cluster.ListConditionsAsync());
+    }
+
+    [Theory]
     [InlineData(true, false, "v3 v4 v5")]
     [InlineData(true, true, "v3 v4 v5")]
     [InlineData(false, true, "v1 v2 v3 v4 v5")]

@@ -30,6 +30,7 @@ internal sealed class ConditionReader(
                 LoopProblem = local.FindLoopProblem(),
                 ClockLeadsSince = clock.LeadsSince,
                 FindUnhealthySince = managers.FindUnhealthySince,
+                FindDiskShare = managers.FindDiskShare,
             }
         );
 }

@@ -35,6 +35,9 @@ internal sealed record LocalManager
 
     public Func<EtcdMemberStatus> GetEtcdStatus { get; init; } = static () => new();
 
+    /// <inheritdoc cref="ManagerPing.DiskShare"/>
+    public Func<double?> GetDiskShare { get; init; } = static () => null;
+
     /// <summary>Returns the path of etcd, for nodes that have none; null if this machine has none either.</summary>
     public Func<string?> FindEtcdBinary { get; init; } = static () => null;
 

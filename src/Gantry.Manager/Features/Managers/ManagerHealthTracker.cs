@@ -53,6 +53,9 @@ internal sealed class ManagerHealthTracker(
         return _pings.TryGetValue(node, out var last) && time.GetElapsedTime(last.At) < MaxSilence ? last.Ping : null;
     }
 
+    /// <inheritdoc cref="ManagerPing.DiskShare"/>
+    public double? FindDiskShare(NodeId node) => node == server.NodeId() ? local.GetDiskShare() : FindPing(node)?.DiskShare;
+
     /// <returns>When its problem was first seen in this term, or when it fell silent; null if it is healthy.</returns>
     public DateTimeOffset? FindUnhealthySince(NodeId node) =>
         _problemSince.TryGetValue(node, out var since) ? since

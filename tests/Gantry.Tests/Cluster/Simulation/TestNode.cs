@@ -187,13 +187,14 @@ internal sealed class TestNode : IAsyncDisposable
     }
 
     /// <summary>Restarts Gantry with its data directory on a disk that can fill up. The engine reports the same disk. It needs root.</summary>
-    public async Task MoveToSmallDiskAsync()
+    public async Task<Ext4Disk> MoveToSmallDiskAsync()
     {
         _smallDisk = await Ext4Disk.MountAsync(mebibytes: 64);
         Kill();
         Settings = Settings with { DataDirectory = $"{_smallDisk.Folder}/data" };
         Engine.Info = Engine.Info with { DockerRootDir = _smallDisk.Folder };
         await StartAsync();
+        return _smallDisk;
     }
 
     /// <summary>Takes every block that is or becomes free, as a runaway log does. Volumes still have room.</summary>

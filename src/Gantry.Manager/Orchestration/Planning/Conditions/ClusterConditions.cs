@@ -18,6 +18,7 @@ internal static class ClusterConditions
         [
             .. DeriveForCluster(state, seen),
             .. seen.LeaderLostAt is null ? DeriveForManagers(state, seen) : [],
+            .. DeriveForManagerDisks(state, seen),
             .. state
                 .Nodes.OrderBy(node => node.Name, StringComparer.Ordinal)
                 .SelectMany(node => NodeConditions.Derive(state, node)),
@@ -111,6 +112,21 @@ internal static class ClusterConditions
             Since = seen.FindUnhealthySince(node.Id),
         };
 
+    // A worker reports only the disk of its engine.
+    private static IEnumerable<Condition> DeriveForManagerDisks(Snapshot state, ManagerObservations seen) =>
+        from manager in seen.Managers
+        let node = state.FindNode(manager.Node)!
+        let share = seen.FindDiskShare(node.Id)
+        where share >= NodeDiskPressureDetector.FillingShare && !NodeDiskPressureDetector.IsFilling(node)
+        select new Condition(
+            Condition.OfManager,
+            manager.Node,
+            ConditionType.DiskFilling,
+            ConditionReason.DiskUsageHigh,
+            $"The disk of its data directory is {share * 100:0} % full. When it is full, this manager cannot save changes.",
+            "Free some space there. To see what the cluster keeps: gantry backup ls; gantry image ls"
+        );
+
     private static IEnumerable<Condition> DeriveForStacks(Snapshot state) =>
         from stack in state.Stacks
         let failure = stack.Failure
@@ -177,4 +193,7 @@ internal sealed record ManagerObservations(
 
     /// <summary>Returns since when a manager is unhealthy; null if it is not.</summary>
     public Func<NodeId, DateTimeOffset?> FindUnhealthySince { get; init; } = _ => null;
+
+    /// <summary>Returns how full the disk of a manager's data directory is, from 0 to 1; null if that is unknown.</summary>
+    public Func<NodeId, double?> FindDiskShare { get; init; } = _ => null;
 }
