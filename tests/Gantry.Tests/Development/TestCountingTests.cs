@@ -21,6 +21,7 @@ public sealed class TestCountingTests : IDisposable
           case "$1" in
             *.dll) project="$(basename "$1" .dll)" ;;
             Gantry.Tests@clusters.xml) project=clusters ;;
+            Gantry.Tests@sequences.xml) project=sequences ;;
             --results-directory) results="$2" ;;
             --report-xunit-xml-filename) report="$2" ;;
           esac
@@ -61,7 +62,8 @@ public sealed class TestCountingTests : IDisposable
         Script("dev", Dev);
         Script(".ci/run", File.ReadAllText(Path.Combine(GetRepository(), ".ci/run")));
         Plan("Gantry.Tests", 0, passed: 5);
-        Plan("clusters", 0, passed: 100);
+        Plan("clusters", 0, passed: 80);
+        Plan("sequences", 0, passed: 20);
         Plan("Gantry.DockerTests", 0, passed: 3);
         Plan("Gantry.ClusterTests", 0, passed: 2);
     }
