@@ -19,7 +19,7 @@ internal sealed class EngineLogReader(
 {
     private const int MaxRecoveredLines = 1 << 16;
 
-    /// <summary>The engine skips whole files for a follower that is two rotations behind. A new stream reads them.</summary>
+    /// <summary>A follower that is this late gets a new stream, because it may not be able to see the log's files.</summary>
     private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(2);
 
     /// <summary>Time goes backwards between the lines of stdout and stderr.</summary>
@@ -85,14 +85,15 @@ internal sealed class EngineLogReader(
     private bool IsComplete(TaskLogOptions options, DateTimeOffset end) =>
         _newest >= end || _newest >= options.Until || end < options.Since || (options.Follow && end >= options.Until);
 
-    /// <returns>The time of the next line if a follower has fallen behind; otherwise null.</returns>
+    /// <summary>The engine skips whole files for a follower that is two rotations behind. A new stream reads them.</summary>
+    /// <returns>The time from which lines may have been skipped; null at the end of the stream.</returns>
     private async Task<DateTimeOffset?> CopyAsync(TaskLogOptions options, CancellationToken ct)
     {
-        var openedAt = time.GetUtcNow();
+        var (openedAt, rotatedAt) = (time.GetUtcNow(), LogRotationDetector.FindLastRotation(container));
         await foreach (var line in ReadLinesAsync(ToQuery(options), ct))
         {
-            if (options.Follow && line.At > openedAt && time.GetUtcNow() - line.At > MaxLag)
-                return line.At;
+            if (options.Follow && line.At > openedAt && MayFollowGap(line, rotatedAt))
+                return new[] { FindNextTime(options), openedAt }.Max();
             _first ??= line.At;
             if (line.At > _newest)
                 _newest = line.At;
@@ -111,6 +112,11 @@ internal sealed class EngineLogReader(
 
         return null;
     }
+
+    // A skipped file looks like a pause between two lines, so a busy log does not cost a look at its files for each.
+    private bool MayFollowGap(OutputLine line, DateTime? rotatedAt) =>
+        time.GetUtcNow() - line.At > MaxLag
+        || (line.At - _newest > Overlap && LogRotationDetector.FindLastRotation(container) != rotatedAt);
 
     private async Task ReportRotationAsync(TaskLogOptions options, CancellationToken ct)
     {

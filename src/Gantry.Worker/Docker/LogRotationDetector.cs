@@ -12,27 +12,34 @@ internal static class LogRotationDetector
     private static readonly TimeSpan UsualStart = TimeSpan.FromMinutes(1);
 
     /// <returns>The time after which a first line may have had others before it. Null if nothing was deleted.</returns>
-    public static DateTimeOffset? FindThreshold(ContainerDetails container)
+    public static DateTimeOffset? FindThreshold(ContainerDetails container) =>
+        FindFiles(container) switch
+        {
+            (_, <= 1) => container.Created + UsualStart,
+            var (path, count) when FindOlderFile(path, count - 1) is not null => container.Created,
+            _ => null,
+        };
+
+    /// <returns>When the previous file was last written, in UTC. Null if there is none, or this process cannot see it.</returns>
+    public static DateTime? FindLastRotation(ContainerDetails container) =>
+        FindFiles(container) is var (path, _) ? FindOlderFile(path, 1)?.LastWriteTimeUtc : null;
+
+    /// <returns>The current file, and how many the engine keeps. Null if the log does not rotate.</returns>
+    private static (string? Path, int Count)? FindFiles(ContainerDetails container)
     {
         var options = container.HostConfig.LogConfig?.Config ?? new Dictionary<string, string>();
         int? files = int.TryParse(options.GetValueOrDefault("max-file"), out var count) ? count : null;
         var folder = $"{Path.GetDirectoryName(container.HostnamePath)}/../{container.Id}";
         return container.HostConfig.LogConfig?.Type switch
         {
-            "json-file" when options.ContainsKey("max-size") => FindThreshold(container, container.LogPath, files ?? 1),
-            "local" => FindThreshold(container, $"{folder}/local-logs/container.log", files ?? LocalDriverFiles),
+            "json-file" when options.ContainsKey("max-size") => (container.LogPath, files ?? 1),
+            "local" => ($"{folder}/local-logs/container.log", files ?? LocalDriverFiles),
             // For drivers that cannot be read, the engine keeps a copy in the format of the local one, with its defaults.
-            not (null or "json-file" or "journald") => FindThreshold(
-                container,
-                $"{folder}/container-cached.log",
-                LocalDriverFiles
-            ),
+            not (null or "json-file" or "journald") => ($"{folder}/container-cached.log", LocalDriverFiles),
             _ => null,
         };
     }
 
-    private static DateTimeOffset? FindThreshold(ContainerDetails container, string? path, int files) =>
-        files <= 1 ? container.Created + UsualStart
-        : File.Exists($"{path}.{files - 1}") || File.Exists($"{path}.{files - 1}.gz") ? container.Created
-        : null;
+    private static FileInfo? FindOlderFile(string? path, int age) =>
+        Array.Find<FileInfo>([new($"{path}.{age}"), new($"{path}.{age}.gz")], file => file.Exists);
 }

@@ -68,9 +68,10 @@ public sealed class LogGapTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_follower_gets_each_line_once_across_rotations(bool isSlow)
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    [InlineData(true, -1)]
+    public async Task A_follower_gets_each_line_once_across_rotations(bool isSlow, int minutesLate)
     {
         var container = await RunAsync(
             $"{AwaitSignal}; for i in $(seq 0 29); do seq $((i*1000+1)) $((i*1000+1000)); sleep 0.05; done",
@@ -87,7 +88,7 @@ public sealed class LogGapTests(LocalEngine local) : IAsyncDisposable
             if (!isSlow)
                 return;
             await local.Engine.Containers.WaitAsync(container.Id, Ct);
-            clock.Delay = TimeSpan.FromMinutes(1);
+            clock.Delay = TimeSpan.FromMinutes(minutesLate);
         });
 
         await reader.ReadAsync(new(Follow: true), Ct);
@@ -175,7 +176,7 @@ public sealed class LogGapTests(LocalEngine local) : IAsyncDisposable
         return [.. new KeptLogReader(store, "here", new()).Read(store.List(), Ct)];
     }
 
-    /// <summary>Lets a reader be late without waiting.</summary>
+    /// <summary>Lets a reader be late without waiting, or never be late.</summary>
     private sealed class LateClock : TimeProvider
     {
         public TimeSpan Delay { get; set; }
