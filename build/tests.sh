@@ -94,12 +94,13 @@ test_long() {
     stateful) test_stateful "${@:2}" ;;
     year)    test_fast --filter-class '*YearTests' "${@:2}" ;;
     scale)   test_native --filter-class '*.ScaleTests' "${@:2}" ;;
+    soak)    GANTRY_LONG=1 test_native --filter-class '*ShopSoakTests' "${@:2}" ;;
     upgrade) test_upgrade "${@:2}" ;;
     clients) test_clients ;;
     vm)      test_vm ;;
     fresh)   exec tests/fresh-machine.sh "${@:2}" ;;
     '')
-      for run in fuzz faults stateful year scale upgrade clients engines vm fresh; do ./dev test-long $run || failures+=("$run"); done
+      for run in fuzz faults stateful year soak scale upgrade clients engines vm fresh; do ./dev test-long $run || failures+=("$run"); done
       [ ${#failures[@]} = 0 ] || die "These long runs failed: ${failures[*]}"
       ;;
     *) die "There is no long run '$1'. See ./dev help." ;;

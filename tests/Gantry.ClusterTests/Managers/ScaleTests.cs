@@ -76,9 +76,7 @@ public sealed class ScaleTests
         Report("done");
     }
 
-    // A test's output is shown only when it fails, and a long run must be seen to advance.
-    private static void Report(string line) =>
-        Console.Error.WriteLine($"{TimeProvider.System.GetUtcNow():HH:mm:ss} scale: {line}");
+    private static void Report(string line) => LongRun.Report($"scale: {line}");
 
     // Each machine can replace its file, and all share the pages of the first.
     private static async Task LinkBinariesAsync(ManagerCluster cluster, string binary)

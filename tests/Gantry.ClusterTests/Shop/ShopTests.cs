@@ -46,7 +46,7 @@ public sealed class ShopTests(ITestOutputHelper output)
         }
     }
 
-    private static int ChooseSeed() =>
+    internal static int ChooseSeed() =>
         Environment.GetEnvironmentVariable("GANTRY_SEED") is { Length: > 0 } specified
             ? int.Parse(specified, CultureInfo.InvariantCulture)
         : LongRun.IsEnabled ? RandomNumberGenerator.GetInt32(1_000_000)
@@ -63,11 +63,10 @@ public sealed class ShopTests(ITestOutputHelper output)
             var names => [.. names.Split(',').Select(Enum.Parse<ShopStep>)],
         };
 
-    // A test's output is shown only when it fails, and a long run must be seen to advance.
     private void Report(string line)
     {
         output.WriteLine(line);
         if (LongRun.IsEnabled)
-            Console.Error.WriteLine($"{TimeProvider.System.GetUtcNow():HH:mm:ss} shop: {line}");
+            LongRun.Report($"shop: {line}");
     }
 }

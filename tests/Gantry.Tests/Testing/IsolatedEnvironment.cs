@@ -28,6 +28,7 @@ internal static class IsolatedEnvironment
         "GANTRY_DAYS",
         "GANTRY_FUZZ",
         "GANTRY_LONG",
+        "GANTRY_MINUTES",
         "GANTRY_NEWER_ENGINE",
         "GANTRY_NODES",
         "GANTRY_SEEDS",

@@ -1,20 +1,19 @@
 using System.Globalization;
-using Gantry.ClusterTests.Hosts;
 
-namespace Gantry.Benchmarks.Clusters;
+namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>What a process has used, together with the commands that it has run.</summary>
 /// <param name="Ticks">CPU time in hundredths of a second.</param>
 /// <param name="Bytes">Resident memory.</param>
 internal sealed record ProcessUsage(int Pid, string Name, long Ticks, long Bytes)
 {
-    /// <summary>Reads gantry, dockerd and containerd. Source: proc_pid_stat(5), fields 14 to 17 and 24.</summary>
+    /// <summary>Reads gantry, etcd, dockerd and containerd. Source: proc_pid_stat(5), fields 14 to 17 and 24.</summary>
     public static List<ProcessUsage> Read(params IEnumerable<LabMachine> machines) =>
         [
             .. from machine in machines
             from pid in machine.Network.Processes
             let fields = TryReadStat(pid)
-            where fields is [_, "(gantry)" or "(dockerd)" or "(containerd)", ..]
+            where fields is [_, "(gantry)" or "(etcd)" or "(dockerd)" or "(containerd)", ..]
             select new ProcessUsage(
                 pid,
                 fields[1].Trim('(', ')'),
