@@ -99,7 +99,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
                             Address = node.Settings.ManagerAddress,
                             PeerUrl = node.Settings.PeerUrl,
                             FindEtcdBinary = node.FindEtcd,
-GetDiskShare = node.GetDiskShare,
+                            GetDiskShare = node.GetDiskShare,
                             FindStoreProblem = () =>
                                 ServerSelfChecks.FindStoreProblem(local.IsReadOnly ? null : store, node.DataDirectory),
                             FindLoopProblem = node.Worker.Failures.FindProblem,

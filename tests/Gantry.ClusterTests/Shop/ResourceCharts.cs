@@ -1,6 +1,6 @@
 using System.Globalization;
 using Gantry.ClusterTests.Hosts;
-using Gantry.ClusterTests.Testing;
+using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Shop;
 
@@ -31,17 +31,18 @@ internal sealed class ResourceCharts(LabCluster cluster)
     public string Format() =>
         string.Join(
             '\n',
-            Titles.Select((title, index) =>
-                $"""
-                ```mermaid
-                xychart-beta
-                    title "{title}"
-                    x-axis "Step" 1 --> {_samples.Count}
-                    y-axis 0 --> {_samples.Max(sample => sample[index])}
-                    line [{string.Join(", ", _samples.Select(sample => sample[index]))}]
-                ```
+            Titles.Select(
+                (title, index) =>
+                    $"""
+                        ```mermaid
+                        xychart-beta
+                            title "{title}"
+                            x-axis "Step" 1 --> {_samples.Count}
+                            y-axis 0 --> {_samples.Max(sample => sample[index])}
+                            line [{string.Join(", ", _samples.Select(sample => sample[index]))}]
+                        ```
 
-                """
+                        """
             )
         );
 }

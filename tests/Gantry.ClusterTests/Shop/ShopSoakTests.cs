@@ -43,7 +43,9 @@ public sealed class ShopSoakTests
                 $"""
                 # Soak
 
-                `./dev test-long soak` took {count} steps in {time.GetElapsedTime(start).TotalMinutes:0} minutes, and kept all {orders} acknowledged orders.
+                `./dev test-long soak` took {count} steps in {time.GetElapsedTime(
+                    start
+                ).TotalMinutes:0} minutes, and kept all {orders} acknowledged orders.
                 The charts add up Gantry and etcd on all three managers.
 
                 {charts.Format()}

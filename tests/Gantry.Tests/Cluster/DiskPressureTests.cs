@@ -37,7 +37,9 @@ public sealed class DiskPressureTests
     [Theory]
     [InlineData("one")]
     [InlineData("two")]
-    public async Task The_data_directory_of_a_leader_or_follower_is_watched_if_the_engine_has_another_disk(string leader)
+    public async Task The_data_directory_of_a_leader_or_follower_is_watched_if_the_engine_has_another_disk(
+        string leader
+    )
     {
         await using var cluster = await TestCluster.StartAsync();
         var disk = await cluster["one"].MoveToSmallDiskAsync();

@@ -54,7 +54,8 @@ internal sealed class ManagerHealthTracker(
     }
 
     /// <inheritdoc cref="ManagerPing.DiskShare"/>
-    public double? FindDiskShare(NodeId node) => node == server.NodeId() ? local.GetDiskShare() : FindPing(node)?.DiskShare;
+    public double? FindDiskShare(NodeId node) =>
+        node == server.NodeId() ? local.GetDiskShare() : FindPing(node)?.DiskShare;
 
     /// <returns>When its problem was first seen in this term, or when it fell silent; null if it is healthy.</returns>
     public DateTimeOffset? FindUnhealthySince(NodeId node) =>
