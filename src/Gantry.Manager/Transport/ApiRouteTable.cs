@@ -107,7 +107,7 @@ internal sealed class ApiRouteTable(
         params (string, string)[] query
     )
         where T : class =>
-        MapStream(route, CreateListMetadata(summary, problems, query) with { Access = access }, (http, ct) =>
+        MapStream(route, CreateListMetadata(access, summary, problems, query), (http, ct) =>
         {
             var requested = access == AccessLevel.Read ? getList(http).FilterForCaller(http.Caller) : getList(http);
             if (http.WantsEvents)
@@ -281,14 +281,15 @@ internal sealed class ApiRouteTable(
         );
     }
 
-    private static RouteMetadata CreateListMetadata(string summary, int[] problems, (string, string)[] query) =>
-        new(AccessLevel.Read, summary)
+    private static RouteMetadata CreateListMetadata(AccessLevel access, string summary, int[] problems, (string, string)[] query) =>
+        new(access, summary)
         {
             Query = [.. query, .. WatchQuery],
             Headers = WatchHeaders,
             CanWatch = true,
             IsServedWithoutLeader = true,
-            ForStacks = StackScopedRoleAccess.Filtered,
+            // Lists that need more than reading are not filtered by stack.
+            ForStacks = access > AccessLevel.Read ? StackScopedRoleAccess.None : StackScopedRoleAccess.Filtered,
             Problems = [.. problems, 410],
         };
 

@@ -100,6 +100,17 @@ public sealed class UserTests
         Assert.Equal(HttpStatusCode.Forbidden, foreign.StatusCode);
     }
 
+    [Theory]
+    [InlineData("/v1/users")]
+    [InlineData("/v1/groups")]
+    [InlineData("/v1/operations")]
+    public async Task The_administrator_of_one_stack_gets_no_list_of_the_whole_cluster(string path)
+    {
+        await using var rig = await ApiRig.StartAsync();
+
+        await GetTextAsync(rig, path, await CreateTokenAsync(rig, "sam", "admin:blog"), HttpStatusCode.Forbidden);
+    }
+
     [Fact]
     public async Task Roles_list_their_users_and_permitted_routes()
     {
