@@ -122,7 +122,7 @@ internal static class UserCommands
         };
         var password = new Option<bool>("--password")
         {
-            Description = "Ask for a new password. This ends all sessions of the user",
+            Description = "Ask for a new password. This ends the logins of the user. Tokens that they have created stay valid",
         };
         var passwordStdin = new Option<bool>("--password-stdin")
         {

@@ -63,16 +63,16 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             tx =>
             {
                 check(tx.State);
-                return Store(tx, name, request, hash, call.Actor);
+                return Store(tx, name, request, hash, call);
             },
             call.IsDryRun,
             ct
         );
     }
 
-    private User Store(Transaction tx, string name, PutUserRequest request, string? hash, Actor actor)
+    private User Store(Transaction tx, string name, PutUserRequest request, string? hash, RequestContext call)
     {
-        var (state, now) = (tx.State, time.GetUtcNow());
+        var (state, now, actor) = (tx.State, time.GetUtcNow(), call.Actor);
         if (state.FindUser(name) is not { } existing)
         {
             if (!IsValidName(name))
@@ -87,20 +87,18 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             throw ApiProblemFactory.CreateRefused(problem);
         tx.Put(next);
 
-        // Sessions may have been opened with the old password, and an open page still offers the actions of the old
-        // roles.
-        if (
-            (hash is not null && existing.PasswordHash is not null)
-            || AreDifferent(existing.Roles, next.Roles)
-            || AreDifferent(existing.Groups, next.Groups)
-        )
+        // Whoever knew the old password may have logged in with it. An open page still offers the actions of the old roles.
+        var hasNewPassword = hash is not null && existing.PasswordHash is not null;
+        if (hasNewPassword)
+            Revoke(tx, name, credential => credential.IsFromLogin && credential.Id != call.Caller.Credential);
+        if (hasNewPassword || AreDifferent(existing.Roles, next.Roles) || AreDifferent(existing.Groups, next.Groups))
             EndSessions(tx, name);
         var isNew = state.FindUser(name) is null;
         tx.AddEvent(
             actor.CreateEvent(
                 now,
                 isNew ? EventType.UserCreated : EventType.UserUpdated,
-                $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}{FormatTrust(next)}{(next.IsInvited ? ", invited" : "")}."
+                $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}{FormatTrust(next)}{(next.IsInvited ? ", invited" : "")}{(hasNewPassword ? ", new password" : "")}."
             )
         );
         return next;

@@ -589,6 +589,10 @@ public sealed class UserTests
         using var login = await LogInAsync(rig, new LoginRequest("vera", Password, Browser: true));
         var session = ("Cookie", login.Headers.GetValues("Set-Cookie").Single().Split(';')[0]);
 
+        using var elsewhere = await LogInAsync(rig, new LoginRequest("vera", Password));
+        var commandLine = await ApiRig.ReadAsync(elsewhere, ApiJsonContext.Default.LoginResponse);
+        var script = await CreateTokenAsync(rig, "vera");
+
         Assert.Equal(HttpStatusCode.Unauthorized, await ChangeAsync("a guessed password", "new horse battery"));
         Assert.Equal(HttpStatusCode.UnprocessableEntity, await ChangeAsync(Password, "short"));
         Assert.Equal(HttpStatusCode.OK, await ChangeAsync(Password, "new horse battery"));
@@ -600,6 +604,8 @@ public sealed class UserTests
             (HttpStatusCode.Unauthorized, HttpStatusCode.Unauthorized, HttpStatusCode.OK),
             (over.StatusCode, old.StatusCode, current.StatusCode)
         );
+        await GetTextAsync(rig, "/v1/me", $"Bearer {commandLine.Token}", HttpStatusCode.Unauthorized);
+        await GetTextAsync(rig, "/v1/me", script, HttpStatusCode.OK);
 
         async Task<HttpStatusCode> ChangeAsync(string from, string to)
         {
