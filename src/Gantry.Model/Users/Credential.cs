@@ -68,6 +68,9 @@ public sealed record Credential(
 
     bool IEncryptedObject.IsNeededByTasks => false;
 
+    /// <summary>Whether it is valid for a week or less. Such a token was made for one job, and is meant to expire.</summary>
+    public bool IsShortLived() => ExpiresAt - CreatedAt <= TimeSpan.FromDays(7);
+
     IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
         this with
         {

@@ -84,6 +84,7 @@ internal sealed class CredentialRoutes(
                 request.RejectPrecondition("A token");
                 var body = request.ReadBody();
                 RejectLimitedCaller(request.Caller);
+                RejectShortLivedCaller(request.Caller);
                 if (body.User is { } other && other != request.Caller.Name && request.Caller.Access < AccessLevel.Admin)
                     throw ApiProblemFactory.CreateForbidden(
                         $"{request.Actor} can only create their own tokens. Leave out the user, or ask an administrator."
@@ -129,6 +130,19 @@ internal sealed class CredentialRoutes(
         if (caller is { IsLimited: true, Access: < AccessLevel.Admin })
             throw ApiProblemFactory.CreateForbidden(
                 $"This token has fewer permissions than {caller.Name}, so it cannot manage other tokens. Use a token that was created without --role, or log in with 'gantry login'."
+            );
+    }
+
+    // It would turn access for one job into lasting access.
+    private void RejectShortLivedCaller(Caller caller)
+    {
+        if (
+            caller.Credential is { } id
+            && store.Current.Find(id) is { Kind: not CredentialKind.Session, IsFromLogin: false } own
+            && own.IsShortLived()
+        )
+            throw ApiProblemFactory.CreateForbidden(
+                "This token is valid for a week or less, so it cannot create other tokens. Log in with 'gantry login'."
             );
     }
 

@@ -7,9 +7,6 @@ namespace Gantry.Manager.Orchestration.Planning.Conditions;
 /// <summary>Finds the tokens and access keys whose expiry would stop a program. Pure.</summary>
 internal static class TokenConditions
 {
-    /// <summary>A token with a shorter life was made for one job, and is meant to expire.</summary>
-    private static readonly TimeSpan MinLifetime = TimeSpan.FromDays(7);
-
     /// <summary>How long the condition outlasts the token, so that the expiry is not reported as the end of the problem.</summary>
     private static readonly TimeSpan Aftermath = TimeSpan.FromDays(7);
 
@@ -42,5 +39,5 @@ internal static class TokenConditions
 
     private static bool IsInLongUse(Credential token) =>
         token is { Kind: CredentialKind.Token or CredentialKind.AccessKey, IsFromLogin: false, LastUsedAt: not null }
-        && token.ExpiresAt - token.CreatedAt > MinLifetime;
+        && !token.IsShortLived();
 }

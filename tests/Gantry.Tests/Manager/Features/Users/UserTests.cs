@@ -373,6 +373,20 @@ public sealed class UserTests
     }
 
     [Fact]
+    public async Task A_short_lived_token_cannot_create_another()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await CreateTokenAsync(rig, "olga", "operator");
+        var request = new CreateCredentialRequest(CredentialKind.Token, "job", "olga");
+        using var first = await rig.SendAsync(UserApi.CreateCredential.Bind(request with { LifeSeconds = 3600 }));
+        var token = (await ApiRig.ReadAsync(first, ApiJsonContext.Default.NewCredential)).Text;
+
+        using var second = await rig.SendAsync(UserApi.CreateCredential.Bind(request), ("Authorization", $"Bearer {token}"));
+
+        Assert.Equal(HttpStatusCode.Forbidden, second.StatusCode);
+    }
+
+    [Fact]
     public async Task A_restricted_token_cannot_create_a_more_privileged_token()
     {
         await using var rig = await ApiRig.StartAsync();
