@@ -230,15 +230,21 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         IEnumerable<UserGroup> groups,
         Actor actor
     ) =>
-        !ReservedNames.Contains(actor.Name) && HasAdmin(before.Users, before.UserGroups) && !HasAdmin(users, groups)
-            ? "After this change no user would have the role admin. Give it to another user first, or run the command on the server."
+        !ReservedNames.Contains(actor.Name) && HasAdmin(before, before.Users, before.UserGroups) && !HasAdmin(before, users, groups)
+            ? "After this change no user who can log in would have the role admin. Give it to another user first, or run the command on the server."
             : null;
 
-    private static bool HasAdmin(IEnumerable<User> users, IEnumerable<UserGroup> groups) =>
-        users.Any(user =>
-            user.Roles.Contains(Admin)
-            || groups.Any(group => user.Groups.Contains(group.Name) && group.Roles.Contains(Admin))
-        );
+    private static bool HasAdmin(Snapshot state, IEnumerable<User> users, IEnumerable<UserGroup> groups) =>
+        users
+            .Where(user => CanLogIn(state, user))
+            .Any(user =>
+                user.Roles.Contains(Admin)
+                || groups.Any(group => user.Groups.Contains(group.Name) && group.Roles.Contains(Admin))
+            );
+
+    private static bool CanLogIn(Snapshot state, User user) =>
+        user is { PasswordHash: not null } or { ExternalId: not null } or { IsInvited: true }
+        || state.Credentials.Any(credential => credential.User == user.Name && credential.Roles.Count == 0);
 
     private static bool AreDifferent<T>(IReadOnlyList<T> before, IReadOnlyList<T> after) =>
         !before.All(after.Contains) || !after.All(before.Contains);

@@ -360,6 +360,21 @@ public sealed class UserTests
     }
 
     [Fact]
+    public async Task An_administrator_who_cannot_log_in_does_not_replace_the_last_one()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var ana = ("Authorization", await CreateTokenAsync(rig, "ana", "admin"));
+        using var bot = await rig.SendAsync(UserApi.Put.Bind("bot", new([new(Role.Admin)])), ana);
+        var stepDown = UserApi.Put.Bind("ana", new([new(Role.Viewer)]));
+
+        using var refused = await rig.SendAsync(stepDown, ana);
+        await CreateTokenAsync(rig, "bot");
+        using var accepted = await rig.SendAsync(stepDown, ana);
+
+        Assert.Equal((HttpStatusCode.UnprocessableEntity, HttpStatusCode.OK), (refused.StatusCode, accepted.StatusCode));
+    }
+
+    [Fact]
     public async Task A_user_inherits_group_permissions()
     {
         await using var rig = await ApiRig.StartAsync();
