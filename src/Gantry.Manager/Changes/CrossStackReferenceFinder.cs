@@ -34,7 +34,21 @@ internal static class CrossStackReferenceFinder
             ),
             .. FindNewNames(state, stack),
             .. FindNewRoutes(state, stack),
+            .. FindIngressPorts(state, stack),
         ];
+
+    /// <summary>Finds the ports that the stack would newly take from the ingress, and so from the routes of other stacks.</summary>
+    public static IEnumerable<Privilege> FindIngressPorts(Snapshot state, StackSpec stack)
+    {
+        var known = GetIngressPorts(state.GetServices(stack.Name).Where(s => !s.IsRemoved).Select(s => s.Spec));
+        return from port in GetIngressPorts(stack.Services).Except(known)
+            where state.Stacks.Any(other => other.Name != stack.Name && GetCurrentRoutes(state, other.Name).Count > 0)
+            select Privilege.Create(
+                $"ports: {port} is taken from the ingress, where other stacks have routes",
+                PrivilegeField.IngressHost,
+                "*"
+            );
+    }
 
     /// <summary>Finds the references that a service would gain by returning to an earlier spec.</summary>
     public static IEnumerable<Privilege> FindRegained(Snapshot state, Service service, ServiceSpec earlier) =>
@@ -141,6 +155,14 @@ internal static class CrossStackReferenceFinder
                 yield return Privilege.Create($"x-gantry.ingress.tls: {tls}", PrivilegeField.ExternalCertificates, tls);
         }
     }
+
+    private static IEnumerable<int> GetIngressPorts(IEnumerable<ServiceSpec> services) =>
+        from service in services
+        from port in service.GetAllPorts()
+        where port.Protocol == "tcp"
+        from number in (int[])[80, 443]
+        where port.Published == number || (port.ChosenFrom?.First <= number && number <= port.ChosenFrom?.Last)
+        select number;
 
     private static IEnumerable<string> GetCreatedNames(IEnumerable<NetworkSpec> networks) =>
         networks.Where(network => !network.External).Select(network => network.Name);

@@ -1,3 +1,4 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Schedule.Filters;
@@ -40,6 +41,7 @@ internal static class DeployWarnings
             ),
             new("foreign_data", [.. StorageSharing.FindLeftoverWarnings(state, spec)]),
             new("not_saved", [.. MountCoverage.FindWarnings(state, spec)]),
+            new("ingress_port", [.. FindIngressPortWarnings(state, spec)]),
             new("open_port", [.. OpenDatabasePortFinder.FindWarnings(spec)]),
             new("standby_without_manager", [.. FindStandbyWarnings(after)]),
             new("host_folder", [.. HostFolderMessages.FindWarnings(state, spec)]),
@@ -68,6 +70,10 @@ internal static class DeployWarnings
     private static bool NeedsWarning(VolumeSwitch change) =>
         !change.StartsEmpty
         && (change.Replacement?.Type != MountType.Project || ProjectVolumeName.Parse(change.Source) is null);
+
+    private static IEnumerable<string> FindIngressPortWarnings(Snapshot state, StackSpec stack) =>
+        from port in CrossStackReferenceFinder.FindIngressPorts(state, stack)
+        select $"{port.Description}. Their requests will go to this stack. To share the port, give the service a route with x-gantry.ingress instead.";
 
     private static IEnumerable<string> FindUnusedLimits(StackSpec stack) =>
         from service in stack.Services

@@ -82,6 +82,22 @@ public sealed class StackRoleTests : IAsyncLifetime
         Assert.Equal(ExitCode.Ok, (await PlanAsync(user, ComposeRoute(own))).ExitCode);
     }
 
+    [Theory]
+    [InlineData("'80:80'")]
+    [InlineData("{published: 443, target: 80, mode: host}")]
+    public async Task A_stack_role_cannot_take_a_port_of_the_ingress_from_the_routes_of_another_stack(string port)
+    {
+        var user = await CreateUserAsync("deployer:shop");
+        var compose = $"services: {{web: {{image: a, ports: [{port}]}}}}";
+        Assert.Equal(ExitCode.Ok, (await PlanAsync(user, compose)).ExitCode);
+
+        await DeployAsAdminAsync("bank", ComposeRoute("host: bank.test"));
+
+        Assert.Equal(ExitCode.Unauthorised, (await PlanAsync(user, compose)).ExitCode);
+        var plan = await PlanAsync(CreateClient(), compose);
+        Assert.Contains("taken from the ingress", plan.Out + plan.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_stack_role_needs_a_rule_for_a_stored_certificate_and_is_not_told_whether_it_exists()
     {
