@@ -275,6 +275,20 @@ public sealed class NodeFailureTests
     }
 
     [Fact]
+    public async Task A_drain_stops_waiting_when_a_colleague_cancels_it()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", "services: {web: {image: 'sim:v1'}}");
+        var drain = cluster.Client.RunAsync("node", "drain", "one", "--force");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+
+        await cluster.RunAsync("node uncordon one");
+        await cluster.AdvanceUntilAsync(() => drain.IsCompleted);
+
+        Assert.Equal(ExitCode.Conflict, (await drain).ExitCode);
+    }
+
+    [Fact]
     public async Task A_deploy_without_a_change_does_not_succeed_while_the_node_with_the_data_is_off()
     {
         const string Database =

@@ -21,6 +21,7 @@ internal sealed class NodeDrainMonitor(CommandContext context, NodeItem node)
         [.. _remaining.Values.OrderBy(t => t.IsGone).ThenBy(t => t.Task, StringComparer.Ordinal)];
 
     /// <returns>Completes when the node is empty.</returns>
+    /// <exception cref="CliException">Somebody has cancelled the drain, or the server has closed the stream.</exception>
     public async Task RunAsync(CancellationToken ct)
     {
         await foreach (var update in context.Api.WatchAsync(_blockers, ct))
@@ -29,6 +30,12 @@ internal sealed class NodeDrainMonitor(CommandContext context, NodeItem node)
                 Apply(all);
             else if (update.Change is { } change)
                 Apply(change);
+            if (_remaining.Values.Any(t => t.IsStaying))
+                throw new CliException(
+                    ExitCode.Conflict,
+                    $"The drain of {node.Name} was cancelled before the node was empty.",
+                    "See who has changed the node: gantry events --since 10m"
+                );
             Print();
             if (_remaining.Values.All(t => t.IsGone))
                 return;
