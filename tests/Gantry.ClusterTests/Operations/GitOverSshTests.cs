@@ -28,7 +28,11 @@ public sealed class GitOverSshTests
 
             fails follow; grep -qF '{{ssh.Fingerprint}}' error
             fails follow --git-host-key "$(ssh-keygen -lf {{ssh.Identity}} | cut -d' ' -f2)"
+            cp {{ssh.Identity}} private; cp {{ssh.Identity}}.pub {{ssh.Identity}}
+            fails follow --git-host-key '{{ssh.Fingerprint}}'; grep -qF 'private key' error
+            sed 's/$/\r/' private >{{ssh.Identity}}
             follow --git-host-key '{{ssh.Fingerprint}}'
+            cat private >{{ssh.Identity}}
             gantry source sync shop
 
             cp {{ssh.Identity}} {{ssh.Home}}/host; rm {{ssh.Home}}/host.pub

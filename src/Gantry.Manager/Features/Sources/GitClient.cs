@@ -205,7 +205,7 @@ internal sealed class GitClient(GitUrl origin, GitCredentials credentials, strin
             BatchMode yes
             ConnectTimeout 15
             IdentitiesOnly yes
-            IdentityFile "{Folder.Write("key", $"{credentials.SshKey?.Trim()}\n")}"
+            IdentityFile "{Folder.Write("key", $"{credentials.SshKey?.Trim().ReplaceLineEndings("\n")}\n")}"
             StrictHostKeyChecking yes
             HostKeyAlias {HostAlias}
             GlobalKnownHostsFile /dev/null
@@ -240,6 +240,10 @@ internal sealed class GitClient(GitUrl origin, GitCredentials credentials, strin
                 "The server refuses the access token, or needs one. Pass it with --git-token-file, to 'gantry source update' if the stack follows the repository already.",
             _ when Has("Host key verification failed") =>
                 "The server's host key is not the pinned one. If it was replaced, pass the new fingerprint to 'gantry source update' with --git-host-key.",
+            _ when Has("Load key") =>
+                "ssh cannot read the key. Pass the file of the private key with --git-key-file, not the one that ends in .pub.",
+            _ when Has("Permission denied (publickey") =>
+                "The server refuses the SSH key, or the key has a passphrase. Use a key without one, and add its public half to the repository as a deploy key.",
             _ when Has("returned error: 30") => "The server redirects. Use the URL that it redirects to.",
             _ => $"git: {text[..Math.Min(text.Length, MaxErrorLength)]}",
         };
