@@ -233,12 +233,27 @@ internal static class ManagerCommands
         return ExitCode.Ok;
     }
 
-    private static Task<ClusterStatus> WaitAsync(
+    private static async Task<ClusterStatus> WaitAsync(
         CommandContext context,
         IReadOnlyList<string> names,
         Func<ManagerItem?, bool> isDone,
         CancellationToken ct
-    ) => ClusterStatusCommand.WaitAsync(context, status => names.All(name => isDone(Find(status, name))), ct);
+    )
+    {
+        try
+        {
+            return await ClusterStatusCommand.WaitAsync(context, status => names.All(name => isDone(Find(status, name))), ct);
+        }
+        catch (OperationCanceledException ex) when (ct.IsCancellationRequested)
+        {
+            throw new CliException(
+                ExitCode.Interrupted,
+                "Interrupted. The change of the managers continues in the background.",
+                "Follow it with: gantry cluster status",
+                ex
+            );
+        }
+    }
 
     private static ManagerItem? Find(ClusterStatus status, string name) =>
         status.Managers.FirstOrDefault(manager => manager.Node == name);
