@@ -20,6 +20,9 @@ internal sealed partial class StateStore : IAsyncDisposable
     /// <summary>Loops retry every second. Without a newer failure, nothing is known to fail any more.</summary>
     private static readonly TimeSpan WriteFailureLifetime = TimeSpan.FromSeconds(10);
 
+    /// <summary>A disk that hangs fails no commit.</summary>
+    private static readonly TimeSpan MaxCommitDuration = TimeSpan.FromSeconds(15);
+
     private readonly IStateBackend _backend;
     private readonly TimeProvider _time;
     private readonly ILogger<StateStore> _log;
@@ -41,6 +44,7 @@ internal sealed partial class StateStore : IAsyncDisposable
     private volatile bool _isClosed;
     private volatile string? _outage;
     private volatile WriteFailure? _writeFailure;
+    private volatile StrongBox<long>? _committingSince;
 
     private StateStore(IStateBackend backend, Snapshot loaded, TimeProvider time, ILogger<StateStore> log)
     {
@@ -59,14 +63,16 @@ internal sealed partial class StateStore : IAsyncDisposable
     /// <summary>Why all changes are refused for now; null if they are not.</summary>
     public string? Outage => _outage;
 
-    /// <summary>The <see cref="Outage"/>, or else why the last commit has just failed; otherwise null.</summary>
+    /// <summary>The <see cref="Outage"/>, or else why a commit hangs or has just failed; otherwise null.</summary>
     public string? WriteProblem =>
-        _outage
-        ?? (
-            _writeFailure is { } last && _time.GetElapsedTime(last.Timestamp) < WriteFailureLifetime
-                ? last.Message
-                : null
-        );
+        (_outage, _committingSince, _writeFailure) switch
+        {
+            ({ } outage, _, _) => outage,
+            (_, { } since, _) when _time.GetElapsedTime(since.Value) > MaxCommitDuration =>
+                $"A change has not been saved after {MaxCommitDuration.TotalSeconds} s. Check whether the manager's disk hangs.",
+            (_, _, { } last) when _time.GetElapsedTime(last.Timestamp) < WriteFailureLifetime => last.Message,
+            _ => null,
+        };
 
     /// <summary>Completes, with the reason, when a commit finds that another process has taken over the backend.</summary>
     public Task<string> Lost => _lost.Task;
@@ -378,7 +384,10 @@ internal sealed partial class StateStore : IAsyncDisposable
     private async Task CommitAllAsync()
     {
         while (await _commits.WaitAsync())
+        {
             await CommitAsync(_commits.DequeueGroup(_current, _backend.Limits));
+            _committingSince = null;
+        }
     }
 
     private async Task CommitAsync(CommitGroup group)
@@ -390,6 +399,7 @@ internal sealed partial class StateStore : IAsyncDisposable
                 ThrowIfOutage();
                 Failpoint.Hit("store.before-commit");
                 var start = _time.GetTimestamp();
+                _committingSince = new(start);
                 await _backend.CommitAsync(group.ToBatch());
                 _writeFailure = null;
                 ManagerMetrics.CommitDuration.Record(_time.GetElapsedTime(start).TotalSeconds);

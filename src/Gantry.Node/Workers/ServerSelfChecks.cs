@@ -3,6 +3,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
+using Gantry.Worker.Docker.Usage;
 
 namespace Gantry.Nodes.Workers;
 
@@ -74,6 +75,8 @@ internal static class ServerSelfChecks
 
     private static string? FindDiskProblem(string dataDirectory)
     {
+        if (HostDiskUsageReader.CountInodes(dataDirectory) is (_, Free: 0))
+            return $"The disk with {dataDirectory} has no free inodes (df -i), so no file can be created. Delete some files. A restart is not needed.";
         var free = new DriveInfo(dataDirectory).AvailableFreeSpace;
         return free >= MinFreeBytes
             ? null

@@ -1,3 +1,4 @@
+using Gantry.Cli.Output;
 using Gantry.Tests.Cluster.Simulation;
 using Gantry.Tests.Testing;
 using Gantry.Worker.Docker;
@@ -32,6 +33,22 @@ public sealed class DiskPressureTests
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
 
         Assert.Equal(["disk_filling one DiskUsageHigh"], await cluster.ListConditionsAsync());
+    }
+
+    [Fact]
+    public async Task A_manager_that_can_create_no_file_is_not_healthy()
+    {
+        await using var disk = await Ext4Disk.MountAsync(mebibytes: 64, inodes: 1024);
+        await using var cluster = await StartAsync(disk);
+
+        Assert.Throws<IOException>(() =>
+        {
+            foreach (var index in Enumerable.Range(0, 1024))
+                File.Create($"{disk.Folder}/{index}").Dispose();
+        });
+
+        await cluster.RunAsync("health", ExitCode.Error);
+        Assert.Contains("store_unwritable cluster StoreProblem", await cluster.ListConditionsAsync());
     }
 
     [Theory]

@@ -124,6 +124,22 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    public async Task A_follower_whose_disk_hangs_does_not_count_for_the_quorum()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
+        cluster.Etcd.HangingDisk = cluster["three"].Address;
+        await cluster.RunAsync("node label one zone=a");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+
+        Assert.Equal(["manager_unhealthy three StoreProblem"], await cluster.ListConditionsAsync());
+        await cluster.RunAsync("node demote two", ExitCode.Error);
+
+        cluster.Etcd.HangingDisk = null;
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        Assert.Empty(await cluster.ListConditionsAsync());
+    }
+
+    [Fact]
     public async Task A_command_that_waits_for_the_managers_ends_when_their_quorum_is_lost()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 2);

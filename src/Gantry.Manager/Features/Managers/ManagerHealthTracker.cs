@@ -18,6 +18,10 @@ internal sealed class ManagerHealthTracker(
 {
     private const int SilentElectionTimeouts = 4;
 
+    /// <summary>About ten election timeouts.</summary>
+    private const int MaxPingsWithoutProgress = 30;
+
+    private readonly ConcurrentDictionary<NodeId, (long AppliedIndex, int Pings)> _stalls = new();
     private readonly ConcurrentDictionary<NodeId, (ManagerPing Ping, long At)> _pings = new();
     private readonly ConcurrentDictionary<NodeId, DateTimeOffset> _problemSince = new();
     private readonly long _startedAt = time.GetTimestamp();
@@ -35,6 +39,11 @@ internal sealed class ManagerHealthTracker(
     {
         if (IsFromClone(member, ping))
             return;
+        if (TrackStall(member.NodeId, ping.Etcd) > MaxPingsWithoutProgress)
+            ping = ping with
+            {
+                Etcd = new(Problem: "Its database has stopped saving changes. Check its disk, and its peer port."),
+            };
         _pings[member.NodeId] = (ping, time.GetTimestamp());
         TrackProblem(member.NodeId, FindProblem(member, ping));
         if (server.NodeId() is { } self)
@@ -118,6 +127,17 @@ internal sealed class ManagerHealthTracker(
                 PeerUrl = url,
             }
             : null;
+
+    // etcd answers a request for its status also while its disk hangs.
+    /// <returns>In how many pings in a row the member was behind the leader, and had made no progress.</returns>
+    private int TrackStall(NodeId node, EtcdMemberStatus etcd)
+    {
+        var (index, pings) = _stalls.GetValueOrDefault(node);
+        var isBehind = !local.HasExternalEtcd && etcd.Id != 0 && etcd.AppliedIndex < local.GetEtcdStatus().AppliedIndex;
+        pings = isBehind && etcd.AppliedIndex == index ? pings + 1 : 0;
+        _stalls[node] = (etcd.AppliedIndex, pings);
+        return pings;
+    }
 
     private void TrackProblem(NodeId node, string? problem)
     {

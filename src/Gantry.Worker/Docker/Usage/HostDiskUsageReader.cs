@@ -17,13 +17,17 @@ internal static class HostDiskUsageReader
     }
 
     /// <returns>From 0 to 1; null if less than half of the inodes are used, or the file system has no fixed number.</returns>
-    public static double? FindHighInodeShare(string folder)
+    public static double? FindHighInodeShare(string folder) =>
+        CountInodes(folder) is var (total, free) && 1 - ((double)free / total) is >= 0.5 and var share
+            ? Math.Round(share, 2)
+            : null;
+
+    /// <returns>Null if the file system has no fixed number of inodes.</returns>
+    public static (long Total, long Free)? CountInodes(string folder)
     {
         // source: statfs(2), f_files and f_ffree
         Span<long> status = stackalloc long[16];
-        if (LibC.GetFileSystemStatus(folder, status) < 0 || status[5] <= 0)
-            return null;
-        return 1 - ((double)status[6] / status[5]) is >= 0.5 and var share ? Math.Round(share, 2) : null;
+        return LibC.GetFileSystemStatus(folder, status) < 0 || status[5] <= 0 ? null : (status[5], status[6]);
     }
 
     /// <param name="folder">

@@ -15,6 +15,9 @@ internal sealed class SimulatedEtcd(TimeProvider time)
     private readonly Lock _lock = new();
     private readonly List<RunningMember> _running = [];
 
+    /// <summary>The address of a machine whose member answers, but saves nothing.</summary>
+    public string? HangingDisk { get; set; }
+
     /// <summary>A member's file holds an index into this list, so a copy of its folder is a copy of its state.</summary>
     private readonly List<EtcdState> _saved = [];
     private ulong _lastId;
@@ -234,6 +237,7 @@ internal sealed class SimulatedEtcd(TimeProvider time)
             && other.State?.ClusterId == state.ClusterId
             && state.Members.Exists(m => m.Name == other.Name)
             && from.Host.CanReach(other.Host)
+            && (from == other || (from.Host.Address != HangingDisk && other.Host.Address != HangingDisk))
             && !(from != other && from.HasMoved && other.HasMoved)
         );
 

@@ -11,9 +11,13 @@ namespace Gantry.Tests.Manager.State;
 internal sealed class PausedBackend : IStateBackend
 {
     private readonly MemoryBackend _memory = new();
+    private readonly TaskCompletionSource _blocked = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile TaskCompletionSource _running = CreateCompleted();
 
     public CommitSizeLimits Limits => _memory.Limits;
+
+    /// <summary>Completes when the first commit has to wait.</summary>
+    public Task Blocked => _blocked.Task;
 
     public void Pause() => _running = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -23,6 +27,8 @@ internal sealed class PausedBackend : IStateBackend
 
     public async Task CommitAsync(WriteBatch batch)
     {
+        if (!_running.Task.IsCompleted)
+            _blocked.TrySetResult();
         await _running.Task;
         await _memory.CommitAsync(batch);
     }
