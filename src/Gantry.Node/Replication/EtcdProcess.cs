@@ -1,7 +1,11 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
 using System.Text.RegularExpressions;
+using Gantry.Host.Streams;
 using Gantry.Manager.State.Etcd;
+using Gantry.Model.Threading;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
 
@@ -14,11 +18,31 @@ namespace Gantry.Nodes.Replication;
 /// </param>
 internal sealed partial class EtcdProcess(string[] launcher, TimeProvider time) : IEtcdProgram
 {
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
+
     public string? FindBinary(ReplicationSettings settings, string dataDirectory) =>
         EtcdBinary.Find(settings, dataDirectory);
 
     public EtcdSettings GetClientSettings(ManagerFolder folder, TimeSpan timeout) =>
         EtcdSettings.FromSocket(folder.GetPath(ManagerFolder.SocketName), timeout);
+
+    public async Task<bool> CanConnectAsync(Uri peer, CancellationToken ct)
+    {
+        try
+        {
+            await using var connection = await TimeoutRunner.RunAsync(
+                ConnectTimeout,
+                time,
+                token => SocketDialer.ConnectTcpAsync(new DnsEndPoint(peer.IdnHost, peer.Port), token).AsTask(),
+                ct
+            );
+            return true;
+        }
+        catch (Exception ex) when (ex is SocketException or TimeoutException)
+        {
+            return false;
+        }
+    }
 
     // The kernel kills etcd when the thread that has started it ends, so that cannot be a thread of the pool.
     public Task<string?> RunAsync(EtcdLaunch launch, CancellationToken ct) =>

@@ -62,6 +62,7 @@ internal sealed partial class LeadershipRunner(NodeContext node, ManagerHost hos
                 Group = _etcd.Membership.Group,
                 GetEtcdStatus = () => _etcd.Status,
                 ConfirmLeadershipAsync = monitor.ConfirmAsync,
+                CanConnectAsync = node.Platform.Etcd.CanConnectAsync,
             };
             await using var term = new ManagerTerm(node, host, store, replica.NodeId, local);
 

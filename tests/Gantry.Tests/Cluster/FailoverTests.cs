@@ -124,6 +124,17 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    public async Task A_node_to_which_the_leader_cannot_connect_stays_a_worker()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        cluster.Etcd.BehindNat = cluster["two"].Address;
+
+        var failed = await cluster.RunAsync("node promote two", ExitCode.Error);
+
+        Assert.Contains("cannot connect to it", failed.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_follower_whose_disk_hangs_does_not_count_for_the_quorum()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);

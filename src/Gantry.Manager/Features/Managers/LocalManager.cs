@@ -33,6 +33,9 @@ internal sealed record LocalManager
     /// <summary>Asks the quorum whether this manager still leads. Returns false if it does not, or cannot tell.</summary>
     public Func<Task<bool>> ConfirmLeadershipAsync { get; init; } = static () => Task.FromResult(true);
 
+    /// <summary>Returns whether this manager can open a connection to the peer port of another.</summary>
+    public Func<Uri, CancellationToken, Task<bool>> CanConnectAsync { get; init; } = static (_, _) => Task.FromResult(true);
+
     public Func<EtcdMemberStatus> GetEtcdStatus { get; init; } = static () => new();
 
     /// <inheritdoc cref="ManagerPing.DiskShare"/>

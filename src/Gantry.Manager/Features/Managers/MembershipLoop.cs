@@ -101,6 +101,16 @@ internal sealed class MembershipLoop(
         )
             return;
 
+        // A learner behind NAT catches up over connections that it opens itself, but would fail as a voter.
+        if (
+            step is { Action: MembershipAction.Promote, Member.PeerUrl: { } url }
+            && !await local.CanConnectAsync(new Uri(url), ct)
+        )
+        {
+            await RecordProblemAsync(step, "The leader cannot connect to it.", ct);
+            return;
+        }
+
         // Changes of members cannot compare the term, and a former leader would remove those that it does not know.
         if (!await local.ConfirmLeadershipAsync())
             return;
@@ -116,7 +126,11 @@ internal sealed class MembershipLoop(
             problem = ex.Message;
         }
 
-        await store.UpdateAsync(
+        await RecordProblemAsync(step, problem, ct);
+    }
+
+    private ValueTask RecordProblemAsync(MembershipStep step, string? problem, CancellationToken ct) =>
+        store.UpdateAsync(
             tx =>
             {
                 if (step.Member is { } member && tx.State.FindMember(member.NodeId) == member)
@@ -124,7 +138,6 @@ internal sealed class MembershipLoop(
             },
             ct
         );
-    }
 
     private static Task RunAsync(EtcdAdminClient etcd, MembershipStep step, CancellationToken ct) =>
         step switch

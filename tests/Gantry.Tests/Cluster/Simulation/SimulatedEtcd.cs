@@ -18,6 +18,9 @@ internal sealed class SimulatedEtcd(TimeProvider time)
     /// <summary>The address of a machine whose member answers, but saves nothing.</summary>
     public string? HangingDisk { get; set; }
 
+    /// <summary>The address of a machine whose member reaches the others, but cannot be connected to.</summary>
+    public string? BehindNat { get; set; }
+
     /// <summary>A member's file holds an index into this list, so a copy of its folder is a copy of its state.</summary>
     private readonly List<EtcdState> _saved = [];
     private ulong _lastId;

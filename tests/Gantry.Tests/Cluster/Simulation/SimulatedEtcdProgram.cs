@@ -22,6 +22,8 @@ internal sealed class SimulatedEtcdProgram(
             Invoker = new Invoker(request => etcd.Serve(folder, request)),
         };
 
+    public Task<bool> CanConnectAsync(Uri peer, CancellationToken ct) => Task.FromResult(peer.Host != etcd.BehindNat);
+
     public async Task<string?> RunAsync(EtcdLaunch launch, CancellationToken ct)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct, watchDisk());
