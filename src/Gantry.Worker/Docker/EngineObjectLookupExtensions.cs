@@ -6,6 +6,35 @@ namespace Gantry.Worker.Docker;
 /// <summary>Looks up engine objects that may not exist.</summary>
 internal static class EngineObjectLookupExtensions
 {
+    extension(IEngineContainerApi containers)
+    {
+        /// <summary>
+        /// Returns those of the listed containers that run or are paused, with their current state. On a full disk, a list
+        /// keeps showing an earlier one (findings/docker-list-stale-on-full-disk.sh).
+        /// </summary>
+        public async Task<IReadOnlyList<ContainerSummary>> FindRunningAsync(
+            IEnumerable<ContainerSummary> listed,
+            CancellationToken ct
+        )
+        {
+            return [.. (await Task.WhenAll(listed.Select(RefreshAsync))).OfType<ContainerSummary>()];
+
+            async Task<ContainerSummary?> RefreshAsync(ContainerSummary container)
+            {
+                try
+                {
+                    return (await containers.InspectAsync(container.Id, ct)).State is { Running: true } state
+                        ? container with { State = state.Paused ? "paused" : state.Status }
+                        : null;
+                }
+                catch (EngineException ex) when (ex.IsNotFound)
+                {
+                    return null;
+                }
+            }
+        }
+    }
+
     extension(IEngineImageApi images)
     {
         /// <returns>Null if the engine does not have the object.</returns>

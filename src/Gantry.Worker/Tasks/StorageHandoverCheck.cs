@@ -33,16 +33,19 @@ internal sealed class StorageHandoverCheck(IEngine engine, string clusterId)
         var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
         if (containers.FirstOrDefault(c => GantryObjectLabels.FindTaskId(c.Labels) == task.Id) is not { } own)
             return null;
+        var sharing = containers.Where(other => other.Id != own.Id && FindMount(own, other) is not null);
         return (
-            from other in containers
-            where other.Id != own.Id && other.State is "running" or "paused"
-            let mount = other.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) == clusterId
-                ? FindSharedMount(own, other)
-                : FindForeignMount(own, other)
-            where mount is not null
+            from other in await engine.Containers.FindRunningAsync(sharing, ct)
+            let mount = FindMount(own, other)
+            where mount is not null && other.State is "running" or "paused"
             select $"Waiting for container {other.Name} to stop: it still uses {mount.Name ?? mount.Source}."
         ).FirstOrDefault();
     }
+
+    private MountPoint? FindMount(ContainerSummary own, ContainerSummary other) =>
+        other.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) == clusterId
+            ? FindSharedMount(own, other)
+            : FindForeignMount(own, other);
 
     // The same volume at the same path, in a container of an orchestrator, is the same program. A backup container is
     // neither.

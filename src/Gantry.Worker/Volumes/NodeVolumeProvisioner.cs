@@ -125,8 +125,8 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     }
 
     /// <summary>Lists the running and paused containers that mount a volume.</summary>
-    public Task<IReadOnlyList<ContainerSummary>> ListRunningUsersAsync(string volume, CancellationToken ct) =>
-        engine.Containers.ListAsync(EngineObjectFilter.None.With("volume", volume), all: false, ct);
+    public async Task<IReadOnlyList<ContainerSummary>> ListRunningUsersAsync(string volume, CancellationToken ct) =>
+        await engine.Containers.FindRunningAsync(await ListUsersAsync(volume, ct), ct);
 
     /// <param name="allowsTasks">Ignores the containers that the manager can stop.</param>
     /// <exception cref="InvalidDataException">Running containers mount the volume.</exception>
@@ -258,7 +258,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     /// <exception cref="InvalidDataException">A container needs it.</exception>
     public async Task RemoveUnusedAsync(string volume, CancellationToken ct)
     {
-        var users = await engine.Containers.ListAsync(EngineObjectFilter.None.With("volume", volume), all: true, ct);
+        var users = await ListUsersAsync(volume, ct);
         if (users.Where(u => !IsEndedTask(u)).ToList() is { Count: > 0 } others)
             throw new InvalidDataException(
                 $"Containers still use the volume: {string.Join(", ", others.Select(u => $"{u.Name} ({u.State})"))}. Remove these containers on the node first: docker rm"
@@ -357,6 +357,9 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
 
     private static bool IsStaleCopy(VolumeDetails volume) =>
         VolumeFolder.Find(volume)?.ReadMarker() is { State: VolumeCopyState.Stale };
+
+    private Task<IReadOnlyList<ContainerSummary>> ListUsersAsync(string volume, CancellationToken ct) =>
+        engine.Containers.ListAsync(EngineObjectFilter.None.With("volume", volume), all: true, ct);
 
     private bool IsEndedTask(ContainerSummary container) =>
         container.State == "exited" && container.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) == clusterId;
