@@ -22,6 +22,9 @@ public sealed record BackupRepository(string Name, string Stack, string Location
     /// <summary>The ID of the recovery key that opens it.</summary>
     public string? RecoveryKeyId { get; init; }
 
+    /// <summary>Whether the last check that was completed has found damage.</summary>
+    public bool IsDamaged { get; init; }
+
     public DateTimeOffset CreatedAt { get; init; }
 
     /// <summary>The cluster that it belongs to, if this one is a copy of that, and may only read it. Otherwise null.</summary>

@@ -57,7 +57,7 @@ internal sealed class BackupOperations(
             {
                 tx.RequestRun(BackupStatus.Cluster);
                 foreach (var repository in tx.State.GetAll<BackupRepository>().ToList())
-                    tx.RequestRun(BackupStatus.MaintenancePrefix + repository.Name);
+                    tx.RequestCheck(repository.Name);
                 RecordEvent(tx, call.Actor, BackupEventType.KeyRotated, $"replaced the recovery key with {key?.Id}");
                 tx.Put(tx.State.GetBackupSettings() with { ExportedKeyId = key?.Id });
                 return key?.Export() ?? "";

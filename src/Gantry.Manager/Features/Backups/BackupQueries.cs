@@ -48,6 +48,10 @@ internal static class BackupQueries
                 .Where(operation => operation.IsActive && stack is not null && operation.RepositoryStack == stack);
     }
 
+    /// <summary>Has a repository checked, and the space of its removed backups freed, as soon as it is idle.</summary>
+    public static void RequestCheck(this Transaction tx, string repository) =>
+        tx.RequestRun(BackupStatus.MaintenancePrefix + repository);
+
     /// <summary>Makes the plan with this <see cref="BackupStatus.Name"/> due now.</summary>
     public static void RequestRun(this Transaction tx, string name, bool pins = false)
     {

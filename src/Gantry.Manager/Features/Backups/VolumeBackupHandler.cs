@@ -3,6 +3,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Backups.Repositories;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.NodeCalls;
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
@@ -74,15 +75,22 @@ internal sealed class VolumeBackupHandler(
                     ? latest.Id
                     : await SaveAsync(plan, repository, volumes, latest, attempt, ct)
             );
-            await catalog.ExpireAsync(repository, backups[^1], BackupRetention.IsApproved(attempt.State, service), ct);
+            if (!repository.Record.IsDamaged)
+                await catalog.ExpireAsync(repository, backups[^1], BackupRetention.IsApproved(attempt.State, service), ct);
         }
 
-        if (VolumeBackupSource.FindProblem(service, sources) is { } problem)
+        if ((VolumeBackupSource.FindProblem(service, sources) ?? FindDamage(repository.Record)) is { } problem)
             throw new BackupException(problem);
         var message = $"Backed up {plan.Name} to {repository.Record.Location} as {string.Join(", ", backups)}.";
         var separate = StackBackupRules.DescribeSeparate(attempt.State, attempt.Operation, plan, backups);
         return new(backups, (BackupEventType.Succeeded, message), DescribeGaps(plan, sources, separate));
     }
+
+    // The backup is made all the same, because most of it can still be restored.
+    private static string? FindDamage(BackupRepository repository) =>
+        repository.IsDamaged
+            ? $"It was saved, but reuses the data in {repository.Location}, which is damaged. {BackupConditions.DamageFix}"
+            : null;
 
     private static string? DescribeGaps(BackupPlan plan, List<VolumeBackupSource> sources, string? separate)
     {

@@ -131,6 +131,25 @@ public sealed class VolumeRestoreTests
     }
 
     [Fact]
+    public async Task After_a_failed_drill_backups_into_the_damaged_repository_fail_until_it_is_moved_away()
+    {
+        await using var shop = await Shop.StartAsync("{backup: {schedule: 'off'}}");
+        await shop.BackUpAsync();
+        foreach (var pack in Directory.GetFiles($"{shop.Repository}/data", "*", SearchOption.AllDirectories))
+            File.Delete(pack);
+        await shop.RunAsync("backup verify shop_db", ExitCode.Error);
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Contains("is damaged", await shop.RunAsync("backup run shop_db", ExitCode.Error), StringComparison.Ordinal);
+
+        Directory.Move(shop.Repository, shop.Cluster.GetClientPath("damaged"));
+        await shop.BackUpAsync();
+        await shop.RunAsync("backup verify shop_db");
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        Assert.Empty(await shop.Cluster.ListConditionsAsync());
+    }
+
+    [Fact]
     public async Task A_stopped_stack_does_not_start_while_it_is_restored()
     {
         await using var shop = await Shop.StartAsync(Policy);

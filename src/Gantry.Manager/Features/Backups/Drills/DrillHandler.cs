@@ -54,8 +54,13 @@ internal sealed class DrillHandler(
     public override void RecordFailure(Transaction tx, BackupPlan plan, string problem)
     {
         base.RecordFailure(tx, plan, problem);
-        if (tx.State.GetLatestBatch(plan.Subject).LastOrDefault()?.Drill?.Backup is { } id)
-            SetResult(tx, id, new(Wall.GetUtcNow(), TimeSpan.Zero, problem));
+        if (tx.State.GetLatestBatch(plan.Subject).LastOrDefault()?.Drill?.Backup is not { } id)
+            return;
+        SetResult(tx, id, new(Wall.GetUtcNow(), TimeSpan.Zero, problem));
+
+        // The cause may be damage that all backups share. The hourly retries of the drill need no further check.
+        if (plan.Status.Problem is null && tx.State.FindBackup(id) is { } backup)
+            tx.RequestCheck(backup.Repository);
     }
 
     protected override async Task<PlanResult> RunAsync(

@@ -56,7 +56,7 @@ internal sealed class RepositoryMaintenanceHandler(
         var record = attempt.State.FindByName<BackupRepository>(plan.Name[BackupStatus.MaintenancePrefix.Length..])!;
         try
         {
-            await MaintainAsync(record, SelectSubset(attempt.State, record, plan.Status), ct);
+            await MaintainAsync(record, SelectSubset(attempt.State, record, plan.Status), attempt, ct);
         }
         catch (Exception ex) when (ex is BackupException or ResticException && IsObsolete(attempt.State, record))
         {
@@ -89,7 +89,7 @@ internal sealed class RepositoryMaintenanceHandler(
         return $"{(day % subsets) + 1}/{subsets}";
     }
 
-    private async Task MaintainAsync(BackupRepository record, string subset, CancellationToken ct)
+    private async Task MaintainAsync(BackupRepository record, string subset, NodeOperationAttempt attempt, CancellationToken ct)
     {
         using var repository = await repositories.OpenAsync(record, ct);
         await catalog.SyncAsync(repository, BackupCatalog.AllServices, ct);
@@ -100,7 +100,13 @@ internal sealed class RepositoryMaintenanceHandler(
         try
         {
             await restic.RunAsync(["check", $"--read-data-subset={subset}"], ct);
+            await SetDamagedAsync(false);
             await restic.RunAsync(["prune"], ct);
+        }
+        catch (ResticException ex) when (ex.IsDamaged)
+        {
+            await SetDamagedAsync(true);
+            throw;
         }
         catch (ResticException ex) when (ex.IsLocked)
         {
@@ -109,6 +115,16 @@ internal sealed class RepositoryMaintenanceHandler(
                 ex
             );
         }
+
+        Task SetDamagedAsync(bool isDamaged) =>
+            attempt.UpdateAsync(
+                change =>
+                {
+                    if (change.Tx.State.FindByName<BackupRepository>(record.Name) is { } stored)
+                        change.Tx.Put(stored with { IsDamaged = isDamaged });
+                },
+                ct
+            );
     }
 
     // An earlier storage, or a removed stack, needs no care once its last backup is gone.

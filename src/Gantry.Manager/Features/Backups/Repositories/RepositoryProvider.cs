@@ -277,7 +277,17 @@ internal sealed class RepositoryProvider(
             var password = RandomNumberGenerator.GetHexString(64, lowercase: true);
             access = access with { Password = password, KeyId = await InitializeAsync(found, keys, password, ct) };
             record = Seal(record, access) with { RecoveryKeyId = key.Id };
-            await store.UpdateAsync(tx => tx.Put(record), ct);
+            await store.UpdateAsync(
+                tx =>
+                {
+                    tx.Put(record);
+
+                    // The failed check may be that of a repository which was moved away.
+                    if (tx.State.GetBackupStatus(BackupStatus.MaintenancePrefix + record.Name).Problem is not null)
+                        tx.RequestCheck(record.Name);
+                },
+                ct
+            );
             return await OpenAsync(record, ct);
         }
         finally

@@ -17,6 +17,9 @@ namespace Gantry.Manager.Orchestration.Planning.Conditions;
 /// </remarks>
 internal static class BackupConditions
 {
+    public const string DamageFix =
+        "Move that folder away, and make a new backup with 'gantry backup run'. Or repair it with restic: it is checked again each hour.";
+
     /// <summary>Drills run one at a time.</summary>
     private static readonly TimeSpan MaxDrillDelay = TimeSpan.FromHours(6);
 
@@ -123,7 +126,7 @@ internal static class BackupConditions
             ConditionType.BackupFailed,
             ConditionReason.StoreProblem,
             $"The check of the repository {repository.Location} failed, so its backups may be damaged.",
-            "See why: gantry events --filter type=backup.check_failed"
+            $"{(repository.IsDamaged ? DamageFix : "")} See why: gantry events --filter type=backup.check_failed".TrimStart()
         )
         {
             Since = check.BackupTime,
