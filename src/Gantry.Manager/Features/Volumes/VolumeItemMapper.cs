@@ -56,7 +56,7 @@ internal static class VolumeItemMapper
     private static ILookup<(string Name, bool IsDump), DateTimeOffset?> GetBackupTimes(Snapshot state) =>
         state
             .GetAll<VolumeBackup>()
-            .Where(backup => !state.IsOnRemovedNode(backup.Repository))
+            .Where(backup => !state.IsOnLostNode(backup.Repository))
             .SelectMany(backup => backup.Snapshots, (backup, snapshot) => (backup, snapshot))
             .Where(pair => !state.IsOtherLineage(pair.backup, pair.snapshot))
             .ToLookup(

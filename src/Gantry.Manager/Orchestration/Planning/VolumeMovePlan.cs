@@ -75,11 +75,15 @@ internal sealed class VolumeMovePlan
             { } foreign
         )
             return $"Node {target.Name} has a volume {foreign.Name} that Gantry did not create. If its data is not needed, remove it with 'gantry volume rm {foreign.Name} --node {target.Name}'.";
-        return _rejections
+        return FindPlacementProblem(target);
+    }
+
+    /// <returns>Why a service that uses the volumes cannot run on this node, in one sentence; null if all can.</returns>
+    public string? FindPlacementProblem(Node target) =>
+        _rejections
             .Value.Where(r => r.Rejection.NodeId == target.Id)
             .Select(r => $"Service {r.Service} could not run on node {target.Name}: {r.Rejection.Reason.TrimEnd('.')}.")
             .FirstOrDefault();
-    }
 
     /// <returns>The eligible node with the fewest members of the same store, then with the standby copy, then with the most free disk space; null if there is none.</returns>
     public Node? FindBestTarget() =>

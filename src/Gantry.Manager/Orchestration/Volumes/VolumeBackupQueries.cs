@@ -15,11 +15,13 @@ internal static class VolumeBackupQueries
             state
                 .GetAll<VolumeBackup>()
                 .Where(backup => backup.Snapshots.Any(snapshot => snapshot.Volume == volume && snapshot.Files > 0))
-                .Where(backup =>
-                    state.FindByName<BackupRepository>(backup.Repository)?.Manager is not { } manager
-                    || state.Find(manager) is { State: not NodeState.Down } or { HasNoWorker: true }
-                )
+                .Where(backup => !state.IsOnLostNode(backup.Repository))
                 .MaxBy(backup => backup.CreatedAt);
+
+        /// <summary>Whether the repository is on the disk of a manager that is down, or has left the cluster.</summary>
+        public bool IsOnLostNode(string repository) =>
+            state.FindByName<BackupRepository>(repository)?.Manager is { } manager
+            && state.Find(manager) is null or { State: NodeState.Down, HasNoWorker: false };
 
         /// <summary>Whether the repository is on the disk of a manager that has left the cluster.</summary>
         public bool IsOnRemovedNode(string repository) =>

@@ -61,6 +61,37 @@ public sealed class FormerLeaderTests
         Assert.Empty(await cluster.ListConditionsAsync());
     }
 
+    [Fact]
+    public async Task Its_backup_is_neither_forgotten_nor_restored_where_the_service_cannot_run()
+    {
+        await using var cluster = await StartAsync();
+        var backup = (await cluster.RunAsync("backup run shop_db")).Out.Trim();
+        await cluster.RunAsync("cluster transfer-leader three");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+        var containers = cluster.ListContainerIds();
+
+        await cluster.RunAsync($"backup rm {backup} --yes", ExitCode.Error);
+        await cluster.RunAsync("backup restore shop_data --node one --yes", ExitCode.Error);
+        Assert.Equal(containers, cluster.ListContainerIds());
+
+        var refusal = await cluster.RunAsync("backup restore shop_data --yes", ExitCode.Error);
+        await cluster.RunAsync(refusal.Error.Split(": gantry ")[^1].Trim());
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+        await cluster.RunAsync("backup restore shop_data --yes");
+    }
+
+    [Fact]
+    public async Task Its_backups_do_not_count_while_it_is_down()
+    {
+        await using var cluster = await StartAsync();
+        await cluster.RunAsync("backup run shop_db");
+
+        cluster["one"].PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(60));
+
+        Assert.Null((await cluster.ListAsync<VolumeItem>("volume ls")).Single().BackedUpAt);
+    }
+
     private static async Task PassAsync(TestCluster cluster, int hours)
     {
         await cluster.SkipAsync(TimeSpan.FromHours(hours));

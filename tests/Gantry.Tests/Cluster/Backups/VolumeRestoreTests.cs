@@ -131,6 +131,18 @@ public sealed class VolumeRestoreTests
     }
 
     [Fact]
+    public async Task The_space_of_a_removed_backup_is_freed_at_once()
+    {
+        await using var shop = await Shop.StartAsync("{backup: {schedule: 'off'}}");
+        var backup = await shop.BackUpAsync();
+
+        await shop.RunAsync($"backup rm {backup} --yes");
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Empty(Directory.GetFiles($"{shop.Repository}/data", "*", SearchOption.AllDirectories));
+    }
+
+    [Fact]
     public async Task After_a_failed_drill_backups_into_the_damaged_repository_fail_until_it_is_moved_away()
     {
         await using var shop = await Shop.StartAsync("{backup: {schedule: 'off'}}");

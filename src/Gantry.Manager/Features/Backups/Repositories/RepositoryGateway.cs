@@ -96,8 +96,7 @@ internal sealed class RepositoryGateway(
     public string? FindProblem(Snapshot state, BackupRepository repository, NodeId node) =>
         repositories.CanOpen(repository) || repository.Manager == node
             ? null
-            : $"The backup is on the disk of manager {state.GetNodeName(repository.Manager!.Value)}, which does not lead. "
-                + $"Restore it there with --node {state.GetNodeName(repository.Manager.Value)}, or make that manager the leader.";
+            : RepositoryProvider.DescribeOtherManager(state, repository);
 
     private static bool MayChange(string method, string type) =>
         HttpMethods.IsPost(method) ? type != OpenRepository.Keys : type == OpenRepository.Locks;

@@ -4,6 +4,7 @@ using Gantry.Backup;
 using Gantry.Backup.Storage;
 using Gantry.Host.Restic;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -45,6 +46,15 @@ internal sealed class RepositoryProvider(
             Name = GetOriginalName(repository.Stack),
             Original = copy.Original,
         };
+
+    /// <summary>Says why a repository on the disk of another manager cannot be opened, and what to do.</summary>
+    public static string DescribeOtherManager(Snapshot state, BackupRepository repository)
+    {
+        var name = state.GetNodeName(repository.Manager!.Value);
+        return state.IsOnLostNode(repository.Name)
+            ? $"The backup is on the disk of manager {name}, which is down or was removed. Choose another backup by its ID: gantry backup ls"
+            : $"The backup is on the disk of manager {name}, which does not lead. Make it the leader first: gantry cluster transfer-leader {name}";
+    }
 
     /// <returns>Null unless this cluster is a copy, and the original has a repository for the stack.</returns>
     public async Task<OpenRepository?> FindOriginalAsync(string stack, CancellationToken ct) =>
@@ -126,9 +136,7 @@ internal sealed class RepositoryProvider(
     public async Task<OpenRepository> OpenAsync(BackupRepository repository, CancellationToken ct) =>
         CanOpen(repository)
             ? await OpenAsync(repository, GetAccess(repository), ct)
-            : throw new BackupException(
-                $"The repository {repository.Location} is on manager {store.Current.GetNodeName(repository.Manager!.Value)}, which does not lead."
-            );
+            : throw new BackupException(DescribeOtherManager(store.Current, repository));
 
     /// <summary>Opens the repository that takes the new backups of a stack, and creates it if it is missing.</summary>
     public async Task<OpenRepository> OpenCurrentAsync(string stack, CancellationToken ct) =>

@@ -41,7 +41,8 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
         {
             var backup = selection.Backup;
             var problem = FindProblem(state, selection, node, request, isAlone: selections.Count == 1)
-                ?? gateway.FindProblem(state, state.GetRepository(backup), node.Id);
+                ?? gateway.FindProblem(state, state.GetRepository(backup), node.Id)
+                ?? FindPlacementProblem(state, selection, node, change.Now);
             if (problem is not null)
                 throw ApiProblemFactory.CreateRefused(problem);
             RestoreHandler.Enqueue(batch, selection, node.Id, request.Path);
@@ -140,6 +141,16 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
             )
             .FirstOrDefault(problem => problem is not null);
     }
+
+    // The services follow the restored data, and would stop on a node where they work.
+    private static string? FindPlacementProblem(Snapshot state, BackupSelection selection, Node node, DateTimeOffset now) =>
+        (
+            from volume in selection.Targets.Select(state.FindVolume)
+            where volume is { Homes: [var home] } && home.Node != node.Id && state.Find(home.Node)?.State == NodeState.Ready
+            let problem = new VolumeMovePlan(state, volume, volume.Homes[0].Node, now).FindPlacementProblem(node)
+            where problem is not null
+            select $"{problem} Restore the volume on another node, or under another name with --as."
+        ).FirstOrDefault();
 
     private static string? FindNameProblem(Snapshot state, string name) =>
         !VolumeNameRegex().IsMatch(name) ? $"'{name}' is not a valid name for a volume."

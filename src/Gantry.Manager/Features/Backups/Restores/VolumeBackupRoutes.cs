@@ -50,7 +50,7 @@ internal sealed class VolumeBackupRoutes(
         );
         routes.MapMutation(
             BackupApi.Remove,
-            new RouteMetadata(AccessLevel.Admin, "Removes a backup of volumes. Its space is freed within a day."),
+            new RouteMetadata(AccessLevel.Admin, "Removes a backup of volumes. In S3, its space is freed within a day."),
             RemoveAsync
         );
         routes.MapMutation(
@@ -176,14 +176,16 @@ internal sealed class VolumeBackupRoutes(
     {
         var (state, ct) = (store.Current, request.Aborted);
         var backup = GetBackup(state, request);
-        if (state.GetRepository(backup).Original is { } original)
+        var record = state.GetRepository(backup);
+        if (record.Original is { } original)
             throw ApiProblemFactory.CreateRefused(
                 $"Backup {backup.Id} belongs to cluster {original}, and this copy only reads it. Remove it there."
             );
+        if (!repositories.CanOpen(record) && state.FindMember(record.Manager!.Value) is not null)
+            throw ApiProblemFactory.CreateRefused(RepositoryProvider.DescribeOtherManager(state, record));
         if (request.IsDryRun)
             return BackupItemMapper.ToItem(state, backup);
 
-        var record = state.GetRepository(backup);
         var removed = request.Actor.CreateEvent(
             time.GetUtcNow(),
             BackupEventType.Removed,
@@ -194,6 +196,10 @@ internal sealed class VolumeBackupRoutes(
         {
             using var repository = await repositories.OpenAsync(record, ct);
             await catalog.RemoveAsync(repository, backup, ct);
+
+            // A user who removes a backup from a manager usually needs its space now.
+            if (record.S3 is null)
+                await store.UpdateAsync(tx => tx.RequestCheck(record.Name), ct);
         }
         catch (BackupException) when (record.Name != repositories.GetCurrentName(state, record.Stack))
         {
