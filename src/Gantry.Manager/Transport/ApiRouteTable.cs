@@ -106,8 +106,7 @@ internal sealed class ApiRouteTable(
         int[] problems,
         params (string, string)[] query
     )
-        where T : class =>
-        MapStream(route, CreateListMetadata(access, summary, problems, query), (http, ct) =>
+        where T : class => MapStream(route, CreateListMetadata(access, summary, problems, query), (http, ct) =>
         {
             var requested = access == AccessLevel.Read ? getList(http).FilterForCaller(http.Caller) : getList(http);
             if (http.WantsEvents)
@@ -281,7 +280,12 @@ internal sealed class ApiRouteTable(
         );
     }
 
-    private static RouteMetadata CreateListMetadata(AccessLevel access, string summary, int[] problems, (string, string)[] query) =>
+    private static RouteMetadata CreateListMetadata(
+        AccessLevel access,
+        string summary,
+        int[] problems,
+        (string, string)[] query
+    ) =>
         new(access, summary)
         {
             Query = [.. query, .. WatchQuery],

@@ -24,7 +24,10 @@ internal static class EngineObjectLookupExtensions
                 try
                 {
                     return (await containers.InspectAsync(container.Id, ct)).State is { Running: true } state
-                        ? container with { State = state.Paused ? "paused" : state.Status }
+                        ? container with
+                        {
+                            State = state.Paused ? "paused" : state.Status,
+                        }
                         : null;
                 }
                 catch (EngineException ex) when (ex.IsNotFound)

@@ -242,7 +242,11 @@ internal static class ManagerCommands
     {
         try
         {
-            return await ClusterStatusCommand.WaitAsync(context, status => names.All(name => isDone(Find(status, name))), ct);
+            return await ClusterStatusCommand.WaitAsync(
+                context,
+                status => names.All(name => isDone(Find(status, name))),
+                ct
+            );
         }
         catch (OperationCanceledException ex) when (ct.IsCancellationRequested)
         {

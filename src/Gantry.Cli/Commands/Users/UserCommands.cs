@@ -122,7 +122,8 @@ internal static class UserCommands
         };
         var password = new Option<bool>("--password")
         {
-            Description = "Ask for a new password. This ends the logins of the user. Tokens that they have created stay valid",
+            Description =
+                "Ask for a new password. This ends the logins of the user. Tokens that they have created stay valid",
         };
         var passwordStdin = new Option<bool>("--password-stdin")
         {

@@ -34,7 +34,8 @@ internal sealed record LocalManager
     public Func<Task<bool>> ConfirmLeadershipAsync { get; init; } = static () => Task.FromResult(true);
 
     /// <summary>Returns whether this manager can open a connection to the peer port of another.</summary>
-    public Func<Uri, CancellationToken, Task<bool>> CanConnectAsync { get; init; } = static (_, _) => Task.FromResult(true);
+    public Func<Uri, CancellationToken, Task<bool>> CanConnectAsync { get; init; } =
+        static (_, _) => Task.FromResult(true);
 
     public Func<EtcdMemberStatus> GetEtcdStatus { get; init; } = static () => new();
 

@@ -230,7 +230,9 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         IEnumerable<UserGroup> groups,
         Actor actor
     ) =>
-        !ReservedNames.Contains(actor.Name) && HasAdmin(before, before.Users, before.UserGroups) && !HasAdmin(before, users, groups)
+        !ReservedNames.Contains(actor.Name)
+        && HasAdmin(before, before.Users, before.UserGroups)
+        && !HasAdmin(before, users, groups)
             ? "After this change no user who can log in would have the role admin. Give it to another user first, or run the command on the server."
             : null;
 

@@ -153,6 +153,23 @@ public sealed class VolumeBackupTests
     }
 
     [Fact]
+    public async Task A_writer_is_paused_although_the_engine_does_not_list_it_as_running()
+    {
+        await using var shop = await Shop.StartAsync("{backup: {schedule: 'off'}}", nodes: 1);
+        var wasPaused = false;
+        shop.Home.Engine.MakeListStale();
+        shop.Home.Engine.Gate.Fault = call =>
+        {
+            wasPaused |= call.Operation == "pause container";
+            return null;
+        };
+
+        await shop.BackUpAsync();
+
+        Assert.True(wasPaused);
+    }
+
+    [Fact]
     public async Task One_setting_backs_up_each_volume_without_a_policy_once()
     {
         await using var shop = await Shop.StartAsync("{}", nodes: 1);

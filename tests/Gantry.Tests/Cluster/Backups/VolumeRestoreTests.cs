@@ -152,7 +152,11 @@ public sealed class VolumeRestoreTests
         await shop.RunAsync("backup verify shop_db", ExitCode.Error);
         await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
 
-        Assert.Contains("is damaged", await shop.RunAsync("backup run shop_db", ExitCode.Error), StringComparison.Ordinal);
+        Assert.Contains(
+            "is damaged",
+            await shop.RunAsync("backup run shop_db", ExitCode.Error),
+            StringComparison.Ordinal
+        );
 
         Directory.Move(shop.Repository, shop.Cluster.GetClientPath("damaged"));
         await shop.BackUpAsync();

@@ -89,7 +89,12 @@ internal sealed class RepositoryMaintenanceHandler(
         return $"{(day % subsets) + 1}/{subsets}";
     }
 
-    private async Task MaintainAsync(BackupRepository record, string subset, NodeOperationAttempt attempt, CancellationToken ct)
+    private async Task MaintainAsync(
+        BackupRepository record,
+        string subset,
+        NodeOperationAttempt attempt,
+        CancellationToken ct
+    )
     {
         using var repository = await repositories.OpenAsync(record, ct);
         await catalog.SyncAsync(repository, BackupCatalog.AllServices, ct);

@@ -65,10 +65,7 @@ internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspec
         {
             // If the repository is damaged, new backups may be too. Its check makes that a condition.
             if (attempt.State.FindBackup(input.Backup) is { Repository: var repository })
-                await attempt.UpdateAsync(
-                    change => change.Tx.RequestCheck(repository),
-                    ct
-                );
+                await attempt.UpdateAsync(change => change.Tx.RequestCheck(repository), ct);
             throw;
         }
 

@@ -143,10 +143,18 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
     }
 
     // The services follow the restored data, and would stop on a node where they work.
-    private static string? FindPlacementProblem(Snapshot state, BackupSelection selection, Node node, DateTimeOffset now) =>
+    private static string? FindPlacementProblem(
+        Snapshot state,
+        BackupSelection selection,
+        Node node,
+        DateTimeOffset now
+    ) =>
         (
             from volume in selection.Targets.Select(state.FindVolume)
-            where volume is { Homes: [var home] } && home.Node != node.Id && state.Find(home.Node)?.State == NodeState.Ready
+            where
+                volume is { Homes: [var home] }
+                && home.Node != node.Id
+                && state.Find(home.Node)?.State == NodeState.Ready
             let problem = new VolumeMovePlan(state, volume, volume.Homes[0].Node, now).FindPlacementProblem(node)
             where problem is not null
             select $"{problem} Restore the volume on another node, or under another name with --as."

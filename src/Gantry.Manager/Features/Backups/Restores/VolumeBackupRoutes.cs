@@ -50,7 +50,10 @@ internal sealed class VolumeBackupRoutes(
         );
         routes.MapMutation(
             BackupApi.Remove,
-            new RouteMetadata(AccessLevel.Admin, "Removes a backup of volumes. In S3, its space is freed within a day."),
+            new RouteMetadata(
+                AccessLevel.Admin,
+                "Removes a backup of volumes. In S3, its space is freed within a day."
+            ),
             RemoveAsync
         );
         routes.MapMutation(

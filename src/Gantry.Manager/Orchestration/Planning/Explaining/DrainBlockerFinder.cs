@@ -39,7 +39,10 @@ internal static class DrainBlockerFinder
         if (state.Find(node) is not { } host || state.Find(id) is not { } task)
             return null;
         if (task.NodeId == node && task.HoldsResources)
-            return DescribeTaskOnNode(state, host, task) with { IsStaying = host.Availability != NodeAvailability.Drain };
+            return DescribeTaskOnNode(state, host, task) with
+            {
+                IsStaying = host.Availability != NodeAvailability.Drain,
+            };
         return FindDisplacedTask(state, node, task.ServiceId, task.Slot)?.Id == id
             ? new DrainBlockingTask(
                 id,

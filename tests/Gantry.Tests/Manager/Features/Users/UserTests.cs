@@ -371,7 +371,10 @@ public sealed class UserTests
         await CreateTokenAsync(rig, "bot");
         using var accepted = await rig.SendAsync(stepDown, ana);
 
-        Assert.Equal((HttpStatusCode.UnprocessableEntity, HttpStatusCode.OK), (refused.StatusCode, accepted.StatusCode));
+        Assert.Equal(
+            (HttpStatusCode.UnprocessableEntity, HttpStatusCode.OK),
+            (refused.StatusCode, accepted.StatusCode)
+        );
     }
 
     [Fact]
@@ -396,7 +399,10 @@ public sealed class UserTests
         using var first = await rig.SendAsync(UserApi.CreateCredential.Bind(request with { LifeSeconds = 3600 }));
         var token = (await ApiRig.ReadAsync(first, ApiJsonContext.Default.NewCredential)).Text;
 
-        using var second = await rig.SendAsync(UserApi.CreateCredential.Bind(request), ("Authorization", $"Bearer {token}"));
+        using var second = await rig.SendAsync(
+            UserApi.CreateCredential.Bind(request),
+            ("Authorization", $"Bearer {token}")
+        );
 
         Assert.Equal(HttpStatusCode.Forbidden, second.StatusCode);
     }

@@ -183,9 +183,9 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state, Func<Eng
                 .. state
                     .Containers.AsEnumerable()
                     .Reverse()
-                    .Where(c => all || c.IsRunning || filter.Terms.ContainsKey("status"))
+                    .Where(c => all || (c.IsRunning && !state.HasStaleList) || filter.Terms.ContainsKey("status"))
                     .Where(c => Matches(call, filter, c))
-                    .Select(c => c.GetSummary()),
+                    .Select(c => state.HasStaleList ? c.GetSummary() with { State = "created" } : c.GetSummary()),
             ];
         }
     }

@@ -182,6 +182,9 @@ internal sealed class SimulatedEngine : IEngine
                 ? SimulatedErrorFactory.ServerError(call, "no space left on device")
                 : null;
 
+    /// <inheritdoc cref="SimulatedEngineState.HasStaleList"/>
+    public void MakeListStale() => _state.HasStaleList = true;
+
     public void SetHealth(string id, bool isHealthy)
     {
         lock (_state.Lock)

@@ -19,6 +19,9 @@ internal sealed class SimulatedEngineState(
 
     public TimeProvider Time => time;
 
+    /// <summary>Whether lists show every container as created, as after a start on a full disk.</summary>
+    public bool HasStaleList { get; set; }
+
     public EngineFaultInjector Gate => gate;
 
     public SimulatedEventStream Events => events;
