@@ -90,7 +90,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         // Whoever knew the old password may have logged in with it. An open page still offers the actions of the old roles.
         var hasNewPassword = hash is not null && existing.PasswordHash is not null;
         if (hasNewPassword)
-            Revoke(tx, name, credential => credential.IsFromLogin && credential.Id != call.Caller.Credential);
+            EndOtherLogins(tx, name, call.Caller);
         if (hasNewPassword || AreDifferent(existing.Roles, next.Roles) || AreDifferent(existing.Groups, next.Groups))
             EndSessions(tx, name);
         var isNew = state.FindUser(name) is null;
@@ -98,7 +98,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             actor.CreateEvent(
                 now,
                 isNew ? EventType.UserCreated : EventType.UserUpdated,
-                $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}{FormatTrust(next)}{(next.IsInvited ? ", invited" : "")}{(hasNewPassword ? ", new password" : "")}."
+                $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}{FormatTrust(next)}{(hasNewPassword ? ", new password" : "")}."
             )
         );
         return next;
@@ -254,6 +254,9 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
     private static void EndSessions(Transaction tx, string user) =>
         Revoke(tx, user, c => c.Kind == CredentialKind.Session);
 
+    private static void EndOtherLogins(Transaction tx, string user, Caller caller) =>
+        Revoke(tx, user, c => c.IsFromLogin && c.Id != caller.Credential);
+
     private static void Revoke(Transaction tx, string user, Func<Credential, bool> isMeant)
     {
         foreach (var credential in tx.State.Credentials.Where(c => c.User == user && isMeant(c)).ToList())
@@ -305,7 +308,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
     private static string FormatRules(IReadOnlyList<string> rules) => string.Concat(rules.Select(r => $", allow {r}"));
 
     private static string FormatTrust(User user) =>
-        string.Concat((user.TrustRules ?? []).Select(rule => $", trust {rule}"));
+        string.Concat((user.TrustRules ?? []).Select(rule => $", trust {rule}")) + (user.IsInvited ? ", invited" : "");
 
     private static string FormatRoles(User user) =>
         string.Join(", ", user.Roles.Select(r => $"{r}").Concat(user.Groups.Select(g => $"group {g}")));

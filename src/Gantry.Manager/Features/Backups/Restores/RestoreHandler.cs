@@ -2,7 +2,6 @@ using Gantry.Manager.Features.Backups.Repositories;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.State;
-using Gantry.Model.Backups;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
