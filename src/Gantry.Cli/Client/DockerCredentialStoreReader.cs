@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Gantry.Cli.Output;
+using Gantry.Host.Files;
 using Gantry.Host.Processes;
 
 namespace Gantry.Cli.Client;
@@ -22,7 +23,7 @@ internal sealed class DockerCredentialStoreReader(string name, CliEnvironment en
         if (!name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
             return (null, $"'{name}' is not a valid name for a credential helper.");
         var start = new ProcessStartInfo($"docker-credential-{name}", ["get"]);
-        if (environment.Variable("PATH") is { } path && Find(path, start.FileName) is { } program)
+        if (ProgramLocator.FindInPath(start.FileName, environment.Variable("PATH")) is { } program)
             start.FileName = program;
         try
         {
@@ -52,15 +53,4 @@ internal sealed class DockerCredentialStoreReader(string name, CliEnvironment en
             return (null, $"Cannot run docker-credential-{name}: {ex.Message}");
         }
     }
-
-    private static string? Find(string path, string program) =>
-        path.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
-            .Select(folder => Path.Combine(folder, OperatingSystem.IsWindows() ? $"{program}.exe" : program))
-            .FirstOrDefault(File.Exists);
-}
-
-/// <summary>Response of a credential helper.</summary>
-internal sealed record DockerCredential(string? Username, string? Secret)
-{
-    public override string ToString() => "docker credential";
 }

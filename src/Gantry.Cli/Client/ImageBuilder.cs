@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using Gantry.Cli.Output;
+using Gantry.Host.Processes;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
@@ -136,7 +137,7 @@ internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
         Process process;
         try
         {
-            process = Process.Start(start) ?? throw new Win32Exception("it did not start");
+            process = ChildProcess.Start(start);
         }
         catch (Win32Exception ex)
         {

@@ -4,6 +4,7 @@ using System.Net.WebSockets;
 using System.Text.Json;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
+using Gantry.Host.Processes;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
@@ -265,7 +266,7 @@ internal sealed class LocalImageUploader(ApiClient api, CliEnvironment environme
     {
         try
         {
-            return Process.Start(
+            return ChildProcess.Start(
                 new ProcessStartInfo(environment.DockerProgram, arguments)
                 {
                     RedirectStandardOutput = true,

@@ -1,6 +1,8 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.IO.Enumeration;
 using System.Runtime.InteropServices;
+using Gantry.Host.Files;
 using Gantry.Model.Threading;
 
 namespace Gantry.Host.Processes;
@@ -10,6 +12,7 @@ public static class ChildProcess
 {
     private const int LowPriority = 10;
     private const int Terminate = 15;
+    private const int NoSuchFile = 2;
 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
     private static readonly string[] InheritedVariables = ["PATH", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"];
@@ -27,9 +30,22 @@ public static class ChildProcess
         }
     }
 
+    /// <summary>
+    /// Starts a program. A name without a folder is looked for only in <c>PATH</c>: .NET would first try the current
+    /// folder, which may be a checkout of somebody else's project.
+    /// </summary>
+    /// <exception cref="Win32Exception">The program is missing, or cannot be started.</exception>
+    public static Process Start(ProcessStartInfo start)
+    {
+        if (Path.GetFileName(start.FileName) == start.FileName)
+            start.FileName = ProgramLocator.FindInPath(start.FileName)
+                ?? throw new Win32Exception(NoSuchFile, $"'{start.FileName}' was not found in PATH.");
+        return Process.Start(start)!;
+    }
+
     /// <summary>If the call is cancelled or times out, the program is killed with its children.</summary>
     /// <param name="input">The standard input. The program need not read all of it.</param>
-    /// <exception cref="System.ComponentModel.Win32Exception">The program is missing, or cannot be started.</exception>
+    /// <exception cref="Win32Exception">The program is missing, or cannot be started.</exception>
     /// <exception cref="TimeoutException">The program did not end in time.</exception>
     public static async Task<ProcessResult> RunAsync(
         ProcessStartInfo start,
@@ -40,7 +56,7 @@ public static class ChildProcess
     )
     {
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
-        using var process = Process.Start(start)!;
+        using var process = Start(start);
         try
         {
             return await TimeoutRunner.RunAsync(
@@ -60,7 +76,7 @@ public static class ChildProcess
     /// <summary>Runs a program without a time limit. If the call fails, the program gets a moment to clean up.</summary>
     /// <param name="readOutput">Reads the standard output to its end, and returns what the result shall have of it.</param>
     /// <param name="isLowPriority">Leaves processor and disk to the other programs when they need them.</param>
-    /// <exception cref="System.ComponentModel.Win32Exception">The program is missing, or cannot be started.</exception>
+    /// <exception cref="Win32Exception">The program is missing, or cannot be started.</exception>
     public static async Task<ProcessResult> StreamAsync(
         ProcessStartInfo start,
         Stream input,
@@ -78,7 +94,7 @@ public static class ChildProcess
             {
                 if (isLowPriority)
                     _ = Nice(LowPriority);
-                return Process.Start(start)!;
+                return Start(start);
             },
             ct,
             TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously,

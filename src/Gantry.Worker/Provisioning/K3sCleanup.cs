@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Gantry.Host.Files;
 using Gantry.Worker.Provisioning.HostServices;
 
 namespace Gantry.Worker.Provisioning;
@@ -28,7 +29,7 @@ internal static class K3sCleanup
 
         foreach (
             var tool in ((string[])["iptables", "ip6tables"]).Where(tool =>
-                HostProgram.Find($"{tool}-save") is not null
+                ProgramLocator.FindInPath($"{tool}-save") is not null
             )
         )
         {

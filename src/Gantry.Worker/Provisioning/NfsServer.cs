@@ -1,3 +1,4 @@
+using Gantry.Host.Files;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
 using Gantry.Wire;
@@ -107,7 +108,7 @@ internal sealed class NfsServer(
     }
 
     private static string FindProgram() =>
-        HostProgram.Find(Program)
+        ProgramLocator.FindInPath(Program)
         ?? throw new NodeOperationException(
             $"{Program} is not installed. Install the packages nfs-ganesha and nfs-ganesha-vfs on the node."
         );

@@ -1,3 +1,4 @@
+using Gantry.Host.Files;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Stacks;
 using Gantry.Worker.Provisioning.HostServices;
@@ -14,7 +15,7 @@ internal static class SwarmStackDeployer
     /// <returns>The output of the command.</returns>
     public static async Task<string> DeployAsync(string engine, string stack, Bundle bundle, CancellationToken ct)
     {
-        var docker = HostProgram.Find("docker")
+        var docker = ProgramLocator.FindInPath("docker")
             ?? throw new NodeOperationException("The docker command is not installed. Install it on the node.");
         var folder = Path.Combine(TemporaryRoot, $"gantry-stack-{Path.GetRandomFileName()}");
         if (!OperatingSystem.IsWindows())

@@ -15,13 +15,6 @@ internal static class HostProgram
     /// <summary>Whether systemd runs this machine, as sd_booted(3) checks it.</summary>
     public static bool HasSystemd => Directory.Exists("/run/systemd/system");
 
-    /// <returns>The absolute path; null if it is not in <c>PATH</c>.</returns>
-    public static string? Find(string name) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "")
-            .Split(':', StringSplitOptions.RemoveEmptyEntries)
-            .Select(folder => Path.GetFullPath(Path.Combine(folder, name)))
-            .FirstOrDefault(File.Exists);
-
     /// <summary>Describes a process that does not inherit the worker's variables, which may contain a join token.</summary>
     public static ProcessStartInfo CreateStartInfo(string program, IEnumerable<string> arguments)
     {

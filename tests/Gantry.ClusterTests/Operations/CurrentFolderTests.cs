@@ -1,0 +1,29 @@
+using Gantry.ClusterTests.Testing;
+using Gantry.Tests.Testing;
+
+namespace Gantry.ClusterTests.Operations;
+
+[Trait(Area.Name, Area.Clients)]
+public sealed class CurrentFolderTests
+{
+    [Fact]
+    public async Task A_program_of_the_project_is_not_run_in_place_of_git()
+    {
+        using var folder = new TempFolder();
+
+        var outcome = await new GantryCommand(folder.Path).RunScriptAsync(
+            """
+            printf '#!/bin/sh\ntouch ran\n' >git; chmod +x git
+            mkdir site; touch site/index.html
+            echo 'services: {web: {image: a, volumes: [./site:/site]}}' >compose.yaml
+            git init -q
+
+            gantry validate
+            test ! -e ran
+            """,
+            TestContext.Current.CancellationToken
+        );
+
+        outcome.ExpectSuccess();
+    }
+}
