@@ -18,7 +18,8 @@ internal sealed class WorkerConnection : IDisposable
     public AssignmentUpdateBuilder Feed { get; }
 
     /// <summary>
-    /// Cancelled when the connection has ended: a newer connection of the same node replaced it, or its reader is gone.
+    /// Cancelled when the connection has ended: a newer connection of the same node replaced it, its reader is gone,
+    /// or the node is down.
     /// </summary>
     public CancellationToken Ended { get; }
 

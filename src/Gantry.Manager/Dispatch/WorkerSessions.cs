@@ -408,6 +408,7 @@ internal sealed class WorkerSessions(
         try
         {
             AssignmentInputs? seenInputs = null;
+            var seenState = store.Current;
             for (var seenRevision = ClusterRevision.None; ; )
             {
                 await store.WaitForChangeAsync(seenRevision, CancellationToken.None);
@@ -417,11 +418,16 @@ internal sealed class WorkerSessions(
                 if (shared.State.Revision == seenRevision)
                     return;
                 seenRevision = shared.State.Revision;
-                foreach (var (_, connection) in _connections)
+                foreach (var (node, connection) in _connections)
                 {
-                    if (!connection.Feed.IsUpToDate(shared))
+                    // A machine that loses power does not close its connection, and its streams would stay open.
+                    if (shared.State.Find(node)?.State == NodeState.Down && seenState.Find(node)?.State != NodeState.Down)
+                        connection.End();
+                    else if (!connection.Feed.IsUpToDate(shared))
                         connection.Wake();
                 }
+
+                seenState = shared.State;
 
                 // A change of one service rebuilds the tables of all. The pause lets a burst of deploys share a rebuild.
                 if (shared.Inputs != seenInputs)
