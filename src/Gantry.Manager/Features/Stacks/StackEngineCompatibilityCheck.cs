@@ -1,57 +1,17 @@
 using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Manager.State;
 using Gantry.Model.Nodes;
-using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Stacks;
 
 /// <summary>
 /// Finds features in a stack that no engine in the cluster is new enough for: an older engine would silently ignore
-/// them. If some engines are new enough, the others refuse the tasks by name: see the worker's
-/// UnsupportedFieldValidator. Pure.
+/// them. If some engines are new enough, the scheduler avoids the others. Pure.
 /// </summary>
 internal static class StackEngineCompatibilityCheck
 {
     private const int MaxNamesShown = 3;
-
-    // The key; the first API version that supports it, with its engine; which containers use it.
-    private static readonly (
-        string Key,
-        VersionNumber Since,
-        string Engine,
-        Func<ContainerSpec, bool> IsAsked
-    )[] Requirements =
-    [
-        ("annotations", VersionNumber.Create(1, 43), "24.0", c => c.Annotations.Count > 0),
-        ("volumes.bind.recursive with create_host_path", VersionNumber.Create(1, 42), "23.0", c =>
-            c.Mounts.Any(m => m is { Recursive: not null, CreateHostPath: true })
-        ),
-        ("volumes.bind.recursive", VersionNumber.Create(1, 44), "25.0", c =>
-            c.Mounts.Any(m => m.Recursive is "writable" or "readonly")
-        ),
-        ("volumes.volume.subpath", VersionNumber.Create(1, 45), "26.0", c =>
-            c.Mounts.Any(m => m is { Type: MountType.Volume, Subpath: not null, ProjectPath: null })
-        ),
-        (
-            "a relative mount of a path inside a folder that is, or was, mounted as writable",
-            VersionNumber.Create(1, 45),
-            "26.0",
-            c => c.Mounts.Any(m => m is { Subpath: not null, ProjectPath: not null })
-        ),
-        ("a mount of type image", VersionNumber.Create(1, 48), "28.0", c =>
-            c.Mounts.Any(m => m.Type is MountType.Image)
-        ),
-        ("networks.interface_name", VersionNumber.Create(1, 48), "28.0", c =>
-            c.Networks.Any(n => n.InterfaceName is not null)
-        ),
-        ("networks.gw_priority", VersionNumber.Create(1, 48), "28.0", c =>
-            c.Networks.Any(n => n.GatewayPriority is not null)
-        ),
-        ("mac_address on a network other than the first", VersionNumber.Create(1, 44), "25.0", c =>
-            c.Networks.Skip(1).Any(n => n.MacAddress is not null)
-        ),
-    ];
 
     // Without this setting, a container is merely reported as healthy later.
     private static readonly VersionNumber SinceStartInterval = VersionNumber.Create(1, 44);
@@ -66,8 +26,8 @@ internal static class StackEngineCompatibilityCheck
         var newest = nodes.Select(n => VersionNumber.TryParse(n.Facts.EngineApiVersion)).Max();
         var spoken = FormatApiVersions(nodes);
         return from service in stack.Services
-            from demand in Requirements
-            where demand.Since.CompareTo(newest) > 0 && demand.IsAsked(service.Container)
+            from demand in EngineRequirement.FindAll(service.Container)
+            where demand.Since.CompareTo(newest) > 0
             select $"Service '{service.Name}': {demand.Key} needs Docker API {demand.Since} (Docker Engine {demand.Engine}), but no node supports it "
                 + $"({spoken}). Upgrade Docker on a node, or remove the setting.";
     }

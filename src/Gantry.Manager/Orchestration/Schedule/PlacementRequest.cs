@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 
@@ -19,6 +20,9 @@ internal sealed record PlacementRequest(
     public IReadOnlyList<TaskCountOnNode> Present { get; init; } = [];
 
     public IReadOnlyList<PublishedPort> HostPorts { get; init; } = [];
+
+    /// <summary>The setting of the container that needs the newest engine; null if any engine will do.</summary>
+    public EngineRequirement? Engine { get; init; }
 
     /// <summary>GPUs and generic resources that each task reserves.</summary>
     public IReadOnlyList<DiscreteResource> Counted { get; init; } = [];
@@ -82,6 +86,7 @@ internal sealed record PlacementRequest(
         {
             Present = present,
             HostPorts = container.HostPorts,
+            Engine = EngineRequirement.FindAll(container).MaxBy(requirement => requirement.Since),
             Counted = DiscreteResource.FromSpec(spec, container),
             RoundRobinCursor = service.RoundRobinCursor,
         };

@@ -24,7 +24,7 @@ internal sealed class PreparedPlacementRequest(SchedulingCycle cycle, PlacementR
     public IReadOnlyList<string> Volumes => request.Volumes;
 
     public LoadIndependentNodeRequirements Requirements { get; } =
-        new(request.Placement, admitsFlapping: request.IsTiedToData);
+        new(request.Placement, admitsFlapping: request.IsTiedToData, request.Engine);
 
     public SpreadTree SpreadTree { get; } = new(cycle, request.Placement.SpreadOver);
 

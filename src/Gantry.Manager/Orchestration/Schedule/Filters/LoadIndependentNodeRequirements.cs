@@ -7,7 +7,7 @@ namespace Gantry.Manager.Orchestration.Schedule.Filters;
 /// <param name="admitsFlapping">
 /// Whether a node that is reachable again passes before it has been stable for long enough.
 /// </param>
-internal sealed class LoadIndependentNodeRequirements(Placement placement, bool admitsFlapping = false)
+internal sealed class LoadIndependentNodeRequirements(Placement placement, bool admitsFlapping = false, EngineRequirement? engine = null)
 {
     private readonly string? _platform = placement.Platform;
     private readonly List<(Constraint? Constraint, string Problem)> _constraints =
@@ -23,7 +23,7 @@ internal sealed class LoadIndependentNodeRequirements(Placement placement, bool 
         var failedFilters = IsUsable(node) ? 0 : 1 << (int)NodeFilterKind.State;
         if (node.Availability != NodeAvailability.Active)
             failedFilters |= 1 << (int)NodeFilterKind.Availability;
-        if (!PlatformFilter.Accepts(_platform, node))
+        if (!PlatformFilter.Accepts(_platform, node) || engine?.IsMetBy(node) == false)
             failedFilters |= 1 << (int)NodeFilterKind.Platform;
         if (!MeetsConstraints(node))
             failedFilters |= 1 << (int)NodeFilterKind.Constraint;
@@ -45,6 +45,12 @@ internal sealed class LoadIndependentNodeRequirements(Placement placement, bool 
                 NodeFilterKind.Platform,
                 PlatformFilter.DescribeRejection(_platform, node),
                 $"use an image for {PlatformFilter.FormatPlatform(node)}"
+            );
+        if (engine?.IsMetBy(node) == false)
+            yield return (
+                NodeFilterKind.Platform,
+                $"engine: {engine.Key} needs Docker API {engine.Since}, has {node.Facts.EngineApiVersion}",
+                $"upgrade Docker to {engine.Engine}"
             );
         foreach (var (constraint, problem) in _constraints)
         {
