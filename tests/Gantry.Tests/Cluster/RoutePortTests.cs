@@ -61,6 +61,22 @@ public sealed class RoutePortTests
         Assert.Equal(["1 good", "2 good", "3 good"], cluster.ListVersions());
     }
 
+    [Fact]
+    public async Task A_drain_keeps_the_old_tasks_until_their_replacements_listen()
+    {
+        await using var cluster = await StartAsync();
+        cluster.Stepped += cluster["one"].Kernel.ClosedProcesses.Clear;
+        await cluster.DeployAsync("shop", Compose("slow"));
+        await cluster.JoinAsync(cluster.AddMachine());
+
+        var waiting = await cluster.RunAsync("node drain one --timeout 30s", ExitCode.TimedOut);
+
+        Assert.Contains("does not listen", waiting.Error, StringComparison.Ordinal);
+        Assert.Equal(3, cluster.RunningContainers().Count(container => container.Node.Name == "one"));
+        cluster.Stepped += cluster["two"].Kernel.ClosedProcesses.Clear;
+        await cluster.RunAsync("node drain one");
+    }
+
     private static async Task<TestCluster> StartAsync()
     {
         var cluster = await TestCluster.StartAsync();

@@ -80,6 +80,11 @@ internal static class StartFirstPolicy
         );
 
     /// <summary>Whether the replacement has progressed far enough for the old task to stop.</summary>
-    public static bool IsReady(Service service, ServiceTask successor) =>
-        IsSafe(service) ? successor.IsInService : successor.State >= TaskState.Ready;
+    public static bool IsReady(Service service, ServiceTask old, ServiceTask successor) =>
+        IsSafe(service) ? successor.IsInService && !AwaitsPort(old, successor) : successor.State >= TaskState.Ready;
+
+    /// <summary>Whether the old task listens on the port of its route, and its replacement does not yet.</summary>
+    public static bool AwaitsPort(ServiceTask old, ServiceTask successor) =>
+        successor is { IsInService: true, Observed.IsPortClosed: true }
+        && old is { IsInService: true, Observed.IsPortClosed: false };
 }

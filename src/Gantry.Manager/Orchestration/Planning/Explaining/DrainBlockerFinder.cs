@@ -97,6 +97,7 @@ internal static class DrainBlockerFinder
     private static (string Why, bool HasNoPlace) ExplainReplacement(
         Snapshot state,
         Service service,
+        ServiceTask task,
         ServiceTask successor
     )
     {
@@ -106,7 +107,9 @@ internal static class DrainBlockerFinder
                 HasNoPlace(successor)
             );
         var there = state.Find(to)?.Name ?? "another node";
-        if (StartFirstPolicy.IsReady(service, successor))
+        if (StartFirstPolicy.AwaitsPort(task, successor))
+            return ($"its replacement on {there} does not listen on the port of its route yet", false);
+        if (StartFirstPolicy.IsReady(service, task, successor))
             return (
                 $"its replacement {(StartFirstPolicy.IsSafe(service) ? "is receiving traffic" : "is ready")}.{DescribeDisruptionWait(state, service)}",
                 false

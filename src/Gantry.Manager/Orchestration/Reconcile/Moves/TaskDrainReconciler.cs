@@ -95,7 +95,7 @@ internal static class TaskDrainReconciler
             return false;
         }
 
-        if (!StartFirstPolicy.IsReady(service, successor) || !budget.Value.TryReserveStop(task))
+        if (!StartFirstPolicy.IsReady(service, task, successor) || !budget.Value.TryReserveStop(task))
             return false;
         context.Stop(task);
         context.RecordEvent(
@@ -113,8 +113,8 @@ internal static class TaskDrainReconciler
         slot.Tasks.FirstOrDefault(t => t.Id != task.Id && t.IsLive && !leaving.Contains(t));
 
     /// <summary>Whether the replacement is not ready yet, and placing it has not failed.</summary>
-    private static bool IsOnItsWay(Service service, ServiceTask successor) =>
-        !StartFirstPolicy.IsReady(service, successor)
+    private static bool IsOnItsWay(Service service, ServiceTask task, ServiceTask successor) =>
+        !StartFirstPolicy.IsReady(service, task, successor)
         && (successor.NodeId is not null || !successor.Observed.IsUnschedulable);
 
     /// <summary>

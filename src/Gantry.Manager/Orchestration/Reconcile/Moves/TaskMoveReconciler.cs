@@ -37,7 +37,7 @@ internal static class TaskMoveReconciler
             return true;
         }
 
-        if (!StartFirstPolicy.IsReady(service, successor) || !canStart || !budget.Value.TryReserveStop(task))
+        if (!StartFirstPolicy.IsReady(service, task, successor) || !canStart || !budget.Value.TryReserveStop(task))
             return false;
         context.Stop(task);
         context.RecordEvent(

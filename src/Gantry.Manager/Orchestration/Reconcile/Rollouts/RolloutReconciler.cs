@@ -399,11 +399,11 @@ internal static class RolloutReconciler
     /// wrong for both holds nothing up.
     /// </summary>
     public static bool AwaitsPort(ReconcileContext context, ServiceTask task) =>
-        task is { IsInService: true, Observed.IsPortClosed: true }
+        task.Observed.IsPortClosed
         && context
             .Tx.State.GetTasks(task.ServiceId)
             .Any(other =>
-                other.Revision != task.Revision && other is { IsInService: true, Observed.IsPortClosed: false }
+                other.Revision != task.Revision && StartFirstPolicy.AwaitsPort(other, task)
             );
 
     public static bool IsStable(ReconcileContext context, ServiceTask task, TimeSpan after)
