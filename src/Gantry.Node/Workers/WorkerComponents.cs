@@ -110,7 +110,8 @@ internal sealed class WorkerComponents : IDisposable
             time,
             logs.CreateLogger<MeshReconciler>()
         );
-        mesh.Restore(state?.Mesh, firstId);
+        if (state?.Mesh is { } saved)
+            mesh.Restore(saved, firstId, Identity.GetCurrentAddress);
         var pulled = new PulledImages(stateFiles.LoadImages(), stateFiles.Save);
         var images = new NodeImagePuller(
             engine,

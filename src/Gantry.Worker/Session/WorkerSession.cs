@@ -76,7 +76,7 @@ internal sealed partial class WorkerSession(
                 var hello = new WorkerHello(
                     identity.Id,
                     identity.Name,
-                    identity.DetectAddress?.Invoke() ?? identity.Address,
+                    identity.GetCurrentAddress(),
                     WorkerProtocolVersion.Oldest,
                     WorkerProtocolVersion.Newest,
                     properties

@@ -24,4 +24,6 @@ internal sealed record WorkerIdentity(NodeId Id, string Name, string Address)
 
     /// <inheritdoc cref="Node.Version"/>
     public string? Version { get; init; }
+
+    public string GetCurrentAddress() => DetectAddress?.Invoke() ?? Address;
 }

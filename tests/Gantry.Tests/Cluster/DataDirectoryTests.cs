@@ -38,6 +38,22 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
+    public async Task A_cloned_machine_that_reaches_no_manager_stays_out_of_the_mesh()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        var clone = cluster["three"];
+        clone.PowerOff();
+        clone.ReplaceDataDirectory(cluster["two"].CopyDataDirectory());
+        clone.Disconnect(cluster["one"]);
+
+        await clone.StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.False(clone.Kernel.IsInMesh);
+    }
+
+    [Fact]
     public async Task A_manager_that_was_set_back_replaces_a_task_that_has_ended_since_and_can_remove_its_stack()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 2);

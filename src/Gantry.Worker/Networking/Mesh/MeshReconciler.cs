@@ -36,6 +36,7 @@ internal sealed partial class MeshReconciler(
     private readonly MeshPeerSampler _sampler = new();
     private readonly MeshMtuSearch _mtu = new(link, time);
     private volatile AssignedMesh? _assigned;
+    private (AssignedMesh Mesh, Func<string> GetAddress)? _restored;
     private AssignedMesh? _applied;
     private IReadOnlyList<string> _foreign = [];
     private volatile AppliedMeshConfig? _appliedMesh;
@@ -57,13 +58,15 @@ internal sealed partial class MeshReconciler(
 
     /// <summary>Starts with the nodes that the previous process knew.</summary>
     /// <param name="firstId">Stands for this node in a mesh from before it joined again.</param>
-    public void Restore(AssignedMesh? mesh, NodeId firstId) =>
-        _assigned = mesh is null
-            ? null
-            : mesh with
-            {
-                Nodes = [.. mesh.Nodes.Select(node => node.Id == firstId ? node with { Id = self } : node)],
-            };
+    /// <param name="getAddress">Returns the address that this machine would give the manager now.</param>
+    public void Restore(AssignedMesh mesh, NodeId firstId, Func<string> getAddress)
+    {
+        _assigned = mesh with
+        {
+            Nodes = [.. mesh.Nodes.Select(node => node.Id == firstId ? node with { Id = self } : node)],
+        };
+        _restored = (_assigned, getAddress);
+    }
 
     /// <summary>
     /// Returns when the kernel has the connections, or cannot have them soon: packet rules that follow then reach all
@@ -166,7 +169,7 @@ internal sealed partial class MeshReconciler(
         while (!stoppingToken.IsCancellationRequested)
         {
             var (change, network) = (_changed.Next, created());
-            if (_assigned is { } mesh)
+            if (_assigned is { } mesh && !MayBeClone(mesh))
             {
                 await ApplyAsync(mesh, stoppingToken);
                 _settled.Raise();
@@ -175,6 +178,13 @@ internal sealed partial class MeshReconciler(
             await Task.WhenAny(change, network, Task.Delay(RepairInterval, time, stoppingToken));
         }
     }
+
+    // WireGuard sends a node's traffic to whichever machine last used its key. So a machine with another address than the
+    // saved one waits until a manager has accepted it.
+    private bool MayBeClone(AssignedMesh mesh) =>
+        _restored is var (restored, getAddress)
+        && ReferenceEquals(mesh, restored)
+        && mesh.Nodes.Any(node => node.Id == self && node.Address != getAddress());
 
     private async Task ApplyAsync(AssignedMesh mesh, CancellationToken ct)
     {
