@@ -91,7 +91,7 @@ internal static class DrainBlockerFinder
             .LastOrDefault(t => t.Id != task.Id && t.Slot == task.Slot && t.IsLive && t.NodeId != node.Id);
         return successor is null
             ? ("its replacement is about to be created", false)
-            : ExplainReplacement(state, service, successor);
+            : ExplainReplacement(state, service, task, successor);
     }
 
     private static (string Why, bool HasNoPlace) ExplainReplacement(

@@ -58,7 +58,7 @@ internal static class TaskDrainReconciler
         var successor = FindSuccessor(slot, task, leaving);
         var hasFailed = slot.Tasks.Any(t => t.HasEnded && t.CreatedAt > task.CreatedAt);
         var canWait = task.State == TaskState.Running && task.Revision == service.Revision && !hasFailed;
-        if (canWait && successor is not null && IsOnItsWay(service, successor))
+        if (canWait && successor is not null && IsOnItsWay(service, task, successor))
             return false;
         if (canWait && successor is null)
             context.CreateTask(service, slot, DesiredTaskState.Ready);
