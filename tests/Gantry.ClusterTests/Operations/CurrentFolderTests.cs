@@ -1,5 +1,4 @@
 using Gantry.ClusterTests.Testing;
-using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
@@ -9,9 +8,9 @@ public sealed class CurrentFolderTests
     [Fact]
     public async Task A_program_of_the_project_is_not_run_in_place_of_git()
     {
-        using var folder = new TempFolder();
+        var folder = Directory.CreateTempSubdirectory("gc-folder-");
 
-        var outcome = await new GantryCommand(folder.Path).RunScriptAsync(
+        var outcome = await new GantryCommand(folder.FullName).RunScriptAsync(
             """
             printf '#!/bin/sh\ntouch ran\n' >git; chmod +x git
             mkdir site; touch site/index.html
@@ -24,6 +23,7 @@ public sealed class CurrentFolderTests
             TestContext.Current.CancellationToken
         );
 
+        folder.Delete(recursive: true);
         outcome.ExpectSuccess();
     }
 }

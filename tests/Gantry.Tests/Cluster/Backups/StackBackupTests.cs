@@ -49,6 +49,23 @@ public sealed class StackBackupTests
         Assert.Contains("separately", await RestoreAsync(cluster), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_node_that_loses_power_during_the_snapshot_does_not_hold_up_the_stack()
+    {
+        await using var cluster = await StartAsync();
+        var isPausing = false;
+        cluster["two"].Engine.Gate.Duration = call =>
+            TimeSpan.FromSeconds((isPausing |= call.Operation == "pause container") ? 1 : 0);
+        await cluster.RunAsync("backup configure --volumes @hourly --schedule off");
+        await cluster.SkipAsync(TimeSpan.FromHours(1));
+        await cluster.AdvanceUntilAsync(() => isPausing);
+
+        cluster["two"].PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(60));
+
+        Assert.Equal([false], await ListMomentsAsync(cluster));
+    }
+
     private static void DelayPause(TestNode node, int seconds) =>
         node.Engine.Gate.Duration = call => TimeSpan.FromSeconds(call.Operation == "pause container" ? seconds : 0);
 
