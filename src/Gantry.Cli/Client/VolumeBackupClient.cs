@@ -74,6 +74,15 @@ internal sealed class VolumeBackupClient(ApiClient api)
                     result.Warning
                 );
         }
+        catch (OperationCanceledException ex) when (ct.IsCancellationRequested)
+        {
+            throw new CliException(
+                ExitCode.Interrupted,
+                $"Interrupted. If the node has received the whole archive, it replaces the data of volume {volume} all the same.",
+                "See whether it has, with 'gantry volume ls' and: gantry events --filter type=volume.restored",
+                ex
+            );
+        }
         catch (Exception ex) when (ex is WorkerConnectionException or WebSocketException or IOException)
         {
             throw new CliException(

@@ -45,7 +45,11 @@ internal static class NodeDrainCommand
                 // A large volume takes longer than the default.
                 var moveLimit = context.Get(timeout.Option) is null ? null : limit;
                 if (context.Get(moveVolumes) && !await TryMoveVolumesAsync(context, name, plan, moveLimit, ct))
-                    return ExitCode.Interrupted;
+                    throw new CliException(
+                        ExitCode.Interrupted,
+                        $"Interrupted. {name} is not draining yet.",
+                        $"When the move has ended, go on with: gantry node drain {name} --move-volumes"
+                    );
 
                 // In a dry run the volumes have not moved.
                 var request = new NodeUpdateRequest(NodeAvailability.Drain)
