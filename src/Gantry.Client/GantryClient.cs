@@ -18,6 +18,9 @@ public class GantryClient(HttpClient http, TimeProvider time)
     private const int BlockBytes = 32 << 10;
     private static readonly TimeSpan RetryDelayStep = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>The server sends a comment every 15 s while a list does not change.</summary>
+    private static readonly TimeSpan WatchTimeout = TimeSpan.FromSeconds(40);
+
     /// <summary>Sends a request and reads its JSON response.</summary>
     /// <exception cref="ApiException">The server has refused the request, or does not respond.</exception>
     public async Task<T> CallAsync<T>(ApiRequest<T> request, CancellationToken ct = default)
@@ -73,7 +76,7 @@ public class GantryClient(HttpClient http, TimeProvider time)
     }
 
     /// <summary>Yields the whole list, then each change, until the connection ends.</summary>
-    /// <exception cref="IOException">The connection broke, as at a change of leader. Watch again.</exception>
+    /// <exception cref="IOException">The connection broke, as at a change of leader, or has gone silent. Watch again.</exception>
     /// <inheritdoc cref="CallAsync" path="/exception"/>
     public async IAsyncEnumerable<ListUpdate<T>> WatchAsync<T>(
         ApiRequest<ListResponse<T>> list,
@@ -82,8 +85,9 @@ public class GantryClient(HttpClient http, TimeProvider time)
         where T : class
     {
         using var response = await OpenAsync(list.WithQuery("watch", true), ct);
+        await using var body = new ReadTimeoutStream(await response.Content.ReadAsStreamAsync(ct), WatchTimeout, time);
         await using var buffered = PipeReader
-            .Create(await response.Content.ReadAsStreamAsync(ct), new StreamPipeReaderOptions(bufferSize: BlockBytes))
+            .Create(body, new StreamPipeReaderOptions(bufferSize: BlockBytes))
             .AsStream();
         await foreach (var item in SseParser.Create(buffered, static (_, data) => data.ToArray()).EnumerateAsync(ct))
         {
