@@ -54,3 +54,9 @@ internal sealed class DockerCredentialStoreReader(string name, CliEnvironment en
         }
     }
 }
+
+/// <summary>Response of a credential helper.</summary>
+internal sealed record DockerCredential(string? Username, string? Secret)
+{
+    public override string ToString() => "docker credential";
+}

@@ -25,7 +25,9 @@ public static class ProgramLocator
     /// <returns>The absolute path; null if no folder has such a program.</returns>
     public static string? FindInPath(string name, string? path = null) =>
         SplitPath(path)
-            .Select(folder => Path.GetFullPath(Path.Combine(folder, OperatingSystem.IsWindows() ? $"{name}.exe" : name)))
+            .Select(folder =>
+                Path.GetFullPath(Path.Combine(folder, OperatingSystem.IsWindows() ? $"{name}.exe" : name))
+            )
             .FirstOrDefault(IsExecutable);
 
     private static string[] SplitPath(string? path) =>
@@ -35,5 +37,6 @@ public static class ProgramLocator
         );
 
     private static bool IsExecutable(string file) =>
-        File.Exists(file) && (OperatingSystem.IsWindows() || File.GetUnixFileMode(file).HasFlag(UnixFileMode.UserExecute));
+        File.Exists(file)
+        && (OperatingSystem.IsWindows() || File.GetUnixFileMode(file).HasFlag(UnixFileMode.UserExecute));
 }

@@ -421,7 +421,10 @@ internal sealed class WorkerSessions(
                 foreach (var (node, connection) in _connections)
                 {
                     // A machine that loses power does not close its connection, and its streams would stay open.
-                    if (shared.State.Find(node)?.State == NodeState.Down && seenState.Find(node)?.State != NodeState.Down)
+                    if (
+                        shared.State.Find(node)?.State == NodeState.Down
+                        && seenState.Find(node)?.State != NodeState.Down
+                    )
                         connection.End();
                     else if (!connection.Feed.IsUpToDate(shared))
                         connection.Wake();

@@ -17,7 +17,7 @@ public sealed class CurrentFolderTests
             echo 'services: {web: {image: a, volumes: [./site:/site]}}' >compose.yaml
             git init -q
 
-            gantry validate
+            gantry --host "unix://$PWD/none" plan shop || test $? = 11
             test ! -e ran
             """,
             TestContext.Current.CancellationToken

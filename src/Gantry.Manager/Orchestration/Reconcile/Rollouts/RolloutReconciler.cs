@@ -402,9 +402,7 @@ internal static class RolloutReconciler
         task.Observed.IsPortClosed
         && context
             .Tx.State.GetTasks(task.ServiceId)
-            .Any(other =>
-                other.Revision != task.Revision && StartFirstPolicy.AwaitsPort(other, task)
-            );
+            .Any(other => other.Revision != task.Revision && StartFirstPolicy.AwaitsPort(other, task));
 
     public static bool IsStable(ReconcileContext context, ServiceTask task, TimeSpan after)
     {

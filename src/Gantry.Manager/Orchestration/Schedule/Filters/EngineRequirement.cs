@@ -7,7 +7,12 @@ namespace Gantry.Manager.Orchestration.Schedule.Filters;
 /// <param name="Key">The setting, for display.</param>
 /// <param name="Since">The first version of the API that supports it.</param>
 /// <param name="Engine">The first engine with that version.</param>
-internal sealed record EngineRequirement(string Key, VersionNumber Since, string Engine, Func<ContainerSpec, bool> IsAsked)
+internal sealed record EngineRequirement(
+    string Key,
+    VersionNumber Since,
+    string Engine,
+    Func<ContainerSpec, bool> IsAsked
+)
 {
     private static readonly EngineRequirement[] All =
     [

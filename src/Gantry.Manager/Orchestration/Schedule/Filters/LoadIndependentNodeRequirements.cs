@@ -7,7 +7,11 @@ namespace Gantry.Manager.Orchestration.Schedule.Filters;
 /// <param name="admitsFlapping">
 /// Whether a node that is reachable again passes before it has been stable for long enough.
 /// </param>
-internal sealed class LoadIndependentNodeRequirements(Placement placement, bool admitsFlapping = false, EngineRequirement? engine = null)
+internal sealed class LoadIndependentNodeRequirements(
+    Placement placement,
+    bool admitsFlapping = false,
+    EngineRequirement? engine = null
+)
 {
     private readonly string? _platform = placement.Platform;
     private readonly List<(Constraint? Constraint, string Problem)> _constraints =
