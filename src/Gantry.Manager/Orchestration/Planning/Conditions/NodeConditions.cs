@@ -18,7 +18,7 @@ internal static class NodeConditions
             [
                 .. new[]
                 {
-                    FindDown(AccountForRestore(state, node)),
+                    FindDown(AccountForRestore(state, node), state.GetMembers().Count > 1),
                     FindNetworkProblem(state, node),
                     FindClones(node),
                     FindFlapping(node),
@@ -49,28 +49,30 @@ internal static class NodeConditions
     private static Condition Create(Node node, string type, string reason, string message, string fix) =>
         new(Condition.OfNode, node.Name, type, reason, message, fix);
 
-    private static Condition? FindDown(Node node)
+    private static Condition? FindDown(Node node, bool hasSeveralManagers)
     {
-        const string Check = "Check the machine, and run 'gantry doctor' on it.";
         if (node.State == NodeState.Ready)
             return null;
+        var check =
+            "Check the machine, and run 'gantry doctor' on it."
+            + (hasSeveralManagers ? " It must reach the API of every manager, because followers do not relay workers." : "");
         var (reason, fix) = node switch
         {
             { IsHeldBack: true } => (
                 ConditionReason.MassSilence,
                 $"Check the network of the manager. If the machine is gone, have its tasks replaced: gantry node declare-lost {node.Name}"
             ),
-            { State: NodeState.Suspected } => (ConditionReason.Suspected, Check),
+            { State: NodeState.Suspected } => (ConditionReason.Suspected, check),
             { State: NodeState.Down } => (
                 ConditionReason.Unreachable,
-                $"{Check} To put another machine in its place: gantry node token create --replace {node.Name}"
+                $"{check} To put another machine in its place: gantry node token create --replace {node.Name}"
             ),
             { State: NodeState.EngineDown } => (ConditionReason.EngineDown, "Start or restart Docker on the node."),
             { State: NodeState.Incompatible } => (
                 ConditionReason.Incompatible,
                 "Install the manager's version of Gantry on the node."
             ),
-            _ => (ConditionReason.NeverConnected, Check),
+            _ => (ConditionReason.NeverConnected, check),
         };
         return Create(node, ConditionType.NodeDown, reason, node.Problem ?? "its worker has not connected", fix) with
         {
