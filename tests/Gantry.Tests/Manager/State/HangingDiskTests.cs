@@ -1,6 +1,6 @@
 using Gantry.Manager.State;
+using Gantry.Tests.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Gantry.Tests.Manager.State;
 
@@ -10,7 +10,7 @@ public sealed class HangingDiskTests
     public async Task A_commit_that_does_not_end_is_a_problem_of_the_store_until_it_does()
     {
         var (ct, backend) = (TestContext.Current.CancellationToken, new PausedBackend());
-        var time = new FakeTimeProvider();
+        var time = new ManualTime();
         await using var store = await StateStore.OpenAsync(backend, time, NullLogger<StateStore>.Instance, ct);
         backend.Pause();
 

@@ -1,6 +1,6 @@
 using Gantry.Client;
 using Gantry.Client.Routes;
-using Microsoft.Extensions.Time.Testing;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Manager.Transport;
 
@@ -10,7 +10,7 @@ public sealed class SilentWatchTests
     public async Task A_watch_fails_when_not_even_a_comment_arrives()
     {
         await using var rig = await ApiRig.StartAsync();
-        var time = new FakeTimeProvider();
+        var time = new ManualTime();
         await using var updates = new GantryClient(rig.Http, time)
             .WatchAsync(StackApi.List, TestContext.Current.CancellationToken)
             .GetAsyncEnumerator(TestContext.Current.CancellationToken);

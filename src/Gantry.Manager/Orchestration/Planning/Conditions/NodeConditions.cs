@@ -55,7 +55,11 @@ internal static class NodeConditions
             return null;
         var check =
             "Check the machine, and run 'gantry doctor' on it."
-            + (hasSeveralManagers ? " It must reach the API of every manager, because followers do not relay workers." : "");
+            + (
+                hasSeveralManagers
+                    ? " It must reach the API of every manager, because followers do not relay workers."
+                    : ""
+            );
         var (reason, fix) = node switch
         {
             { IsHeldBack: true } => (

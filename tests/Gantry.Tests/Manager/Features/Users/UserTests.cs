@@ -639,7 +639,7 @@ public sealed class UserTests
             (HttpStatusCode.Unauthorized, HttpStatusCode.Unauthorized, HttpStatusCode.OK),
             (over.StatusCode, old.StatusCode, current.StatusCode)
         );
-        await GetTextAsync(rig, "/v1/me", $"Bearer {commandLine.Token}", HttpStatusCode.Unauthorized);
+        await GetTextAsync(rig, "/v1/me", $"Bearer {commandLine.Text}", HttpStatusCode.Unauthorized);
         await GetTextAsync(rig, "/v1/me", script, HttpStatusCode.OK);
 
         async Task<HttpStatusCode> ChangeAsync(string from, string to)
