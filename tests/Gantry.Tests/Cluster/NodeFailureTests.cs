@@ -279,7 +279,10 @@ public sealed class NodeFailureTests
     {
         await using var cluster = await TestCluster.StartAsync();
         await cluster.DeployAsync("shop", "services: {web: {image: 'sim:v1'}}");
-        var drain = cluster.Client.RunAsync("node", "drain", "one", "--force");
+        await cluster.JoinAsync(cluster.AddMachine());
+        cluster["two"].Engine.Gate.Duration = call =>
+            TimeSpan.FromSeconds(call.Operation == "start container" ? 20 : 0);
+        var drain = cluster.Client.RunAsync("node", "drain", "one");
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
 
         await cluster.RunAsync("node uncordon one");
