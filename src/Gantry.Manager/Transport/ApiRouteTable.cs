@@ -96,7 +96,8 @@ internal sealed class ApiRouteTable(
         where T : class => MapList(AccessLevel.Read, route, summary, getList, problems, query);
 
     /// <param name="access">
-    /// Below <see cref="AccessLevel.Read"/>, the feed itself must contain only what the caller may see.
+    /// Unless it is <see cref="AccessLevel.Read"/>, the feed itself must contain only what the caller may see. Roles for one
+    /// stack never get a list for <see cref="AccessLevel.Admin"/>.
     /// </param>
     public void MapList<T>(
         AccessLevel access,
@@ -292,8 +293,7 @@ internal sealed class ApiRouteTable(
             Headers = WatchHeaders,
             CanWatch = true,
             IsServedWithoutLeader = true,
-            // Lists that need more than reading are not filtered by stack.
-            ForStacks = access > AccessLevel.Read ? StackScopedRoleAccess.None : StackScopedRoleAccess.Filtered,
+            ForStacks = access == AccessLevel.Admin ? StackScopedRoleAccess.None : StackScopedRoleAccess.Filtered,
             Problems = [.. problems, 410],
         };
 

@@ -72,19 +72,26 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
     private static NodeOperation? Find(Snapshot state, Caller caller, string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id)
         && state.FindOperation(id) is { } operation
-        && MaySee(caller, operation)
+        && MaySee(state, caller, operation)
             ? operation
             : null;
 
-    private static bool MaySee(Caller caller, NodeOperation operation) =>
-        caller.Access >= AccessLevel.Admin || operation.CopiesData;
+    private static bool MaySee(Snapshot state, Caller caller, NodeOperation operation) =>
+        caller.Access >= AccessLevel.Admin
+        || (operation.CopiesData && caller.GetAccessLevel(FindStack(state, operation)) >= AccessLevel.Operate);
+
+    // The subject of a move or failover ends with its volume.
+    private static string? FindStack(Snapshot state, NodeOperation operation) =>
+        operation.Type is NodeOperationType.MoveVolume or NodeOperationType.FailOverVolume
+            ? state.FindVolume(operation.Subject.Split('/')[^1])?.Stack
+            : operation.RepositoryStack;
 
     private static WatchableList<NodeOperationItem> CreateList(Caller caller, int? batch) =>
         new(
             state =>
                 state
                     .GetAll<NodeOperation>()
-                    .Where(operation => MaySee(caller, operation) && operation.Batch == (batch ?? operation.Batch))
+                    .Where(operation => MaySee(state, caller, operation) && operation.Batch == (batch ?? operation.Batch))
                     .Select(state.ToItem),
             item => $"{item.Id}",
             (state, id) =>

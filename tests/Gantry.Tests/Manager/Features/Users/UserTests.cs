@@ -103,7 +103,6 @@ public sealed class UserTests
     [Theory]
     [InlineData("/v1/users")]
     [InlineData("/v1/groups")]
-    [InlineData("/v1/operations")]
     public async Task The_administrator_of_one_stack_gets_no_list_of_the_whole_cluster(string path)
     {
         await using var rig = await ApiRig.StartAsync();
