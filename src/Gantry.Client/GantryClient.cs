@@ -18,7 +18,7 @@ public class GantryClient(HttpClient http, TimeProvider time)
     private const int BlockBytes = 32 << 10;
     private static readonly TimeSpan RetryDelayStep = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The server sends a comment every 15 s while a list does not change.</summary>
+    /// <summary>The server sends a comment every 15 s.</summary>
     private static readonly TimeSpan WatchTimeout = TimeSpan.FromSeconds(40);
 
     /// <summary>Sends a request and reads its JSON response.</summary>

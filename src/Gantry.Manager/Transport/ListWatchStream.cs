@@ -10,12 +10,13 @@ namespace Gantry.Manager.Transport;
 internal sealed class ListWatchStream<T>(WatchableList<T> list, StateStore store, TimeProvider time)
     where T : class
 {
-    /// <summary>Proxies close a connection that is idle for a minute.</summary>
+    /// <summary>Proxies close a connection that is idle for a minute, and clients give up sooner.</summary>
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15);
 
     // Items that were sent to the client and not reported as removed since.
     private readonly HashSet<string> _known = [];
     private bool _knowsAll;
+    private long _keptAliveAt = time.GetTimestamp();
 
     /// <exception cref="RevisionCompactedException">
     /// The client was disconnected for too long: nothing was sent.
@@ -58,8 +59,11 @@ internal sealed class ListWatchStream<T>(WatchableList<T> list, StateStore store
         CancellationToken ct
     )
     {
-        if (!await store.TryWaitForChangeAsync(revision, KeepAliveInterval, time, ct))
+        // Changes of other objects send nothing, so they must not postpone the next comment.
+        var remaining = KeepAliveInterval - time.GetElapsedTime(_keptAliveAt);
+        if (remaining <= TimeSpan.Zero || !await store.TryWaitForChangeAsync(revision, remaining, time, ct))
         {
+            _keptAliveAt = time.GetTimestamp();
             await events.SendKeepAliveAsync(revision, ct);
             return revision;
         }

@@ -1,6 +1,14 @@
+using System.IO.Pipelines;
 using Gantry.Client;
 using Gantry.Client.Routes;
+using Gantry.Manager.State;
+using Gantry.Manager.State.Memory;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Tests.Manager.State;
 using Gantry.Tests.Testing;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Manager.Transport;
 
@@ -24,5 +32,29 @@ public sealed class SilentWatchTests
         }
 
         await Assert.ThrowsAsync<IOException>(() => next);
+    }
+
+    [Fact]
+    public async Task A_list_gets_comments_while_only_other_objects_change()
+    {
+        var (ct, time, pipe) = (TestContext.Current.CancellationToken, new ManualTime(), new Pipe());
+        await using var store = await StateStore.OpenAsync(new MemoryBackend(), time, NullLogger<StateStore>.Instance, ct);
+        using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var http = new DefaultHttpContext { Response = { Body = pipe.Writer.AsStream() } };
+        var nothing = new WatchableList<StackItem>(_ => [], item => item.Name, (_, _) => null, (_, _) => []);
+        var watching = new ListWatchStream<StackItem>(nothing, store, time).RunAsync(http, store.Current.Revision, stopCts.Token);
+        using var reader = new StreamReader(pipe.Reader.AsStream());
+        var (line, node) = (reader.ReadLineAsync(ct).AsTask(), new SampleObjects().Node("n1"));
+
+        for (var index = 0; index < 10_000 && !line.IsCompleted; index++)
+        {
+            time.Advance(TimeSpan.FromMilliseconds(100));
+            await store.UpdateAsync(tx => tx.Put(node with { Index = index }), ct);
+        }
+
+        Assert.True(line.IsCompleted);
+        Assert.StartsWith(":", await line, StringComparison.Ordinal);
+        await stopCts.CancelAsync();
+        await watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 }
