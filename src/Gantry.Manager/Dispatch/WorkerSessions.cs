@@ -144,7 +144,9 @@ internal sealed class WorkerSessions(
 
             if (connection.Ended.IsCancellationRequested)
                 throw new WorkerConnectionException(
-                    "This connection was closed, because a newer connection uses the key of this node. Each machine needs its own data directory: if you copied it, use a new one for the copy and join again."
+                    _connections.GetValueOrDefault(node) == connection
+                        ? "The manager has closed this connection, because it missed the heartbeats of this node."
+                        : "This connection was closed, because a newer connection uses the key of this node. Each machine needs its own data directory: if you copied it, use a new one for the copy and join again."
                 );
         }
         finally
