@@ -30,7 +30,9 @@ internal static class EngineObjectLookupExtensions
                         }
                         : null;
                 }
-                catch (EngineException ex) when (ex.IsNotFound)
+                // A stopped container that is damaged must not block its volumes.
+                catch (EngineException ex)
+                    when (ex.IsNotFound || (ex.Status is not null && container.State is "exited" or "dead" or "removing"))
                 {
                     return null;
                 }
