@@ -43,6 +43,7 @@ internal sealed partial class MeshReconciler(
     private volatile string? _problem;
     private volatile IReadOnlyList<string> _suspected = [];
     private bool _wereAllPeersWell;
+    private bool _hasStayedOut;
 
     /// <summary>Null while there are no other nodes, or none can be reached.</summary>
     public AppliedMeshConfig? Link => _appliedMesh;
@@ -169,9 +170,12 @@ internal sealed partial class MeshReconciler(
         while (!stoppingToken.IsCancellationRequested)
         {
             var (change, network) = (_changed.Next, created());
-            if (_assigned is { } mesh && !MayBeClone(mesh))
+            if (_assigned is { } mesh)
             {
-                await ApplyAsync(mesh, stoppingToken);
+                if (MayBeClone(mesh))
+                    StayOut();
+                else
+                    await ApplyAsync(mesh, stoppingToken);
                 _settled.Raise();
             }
 
@@ -185,6 +189,15 @@ internal sealed partial class MeshReconciler(
         _restored is var (restored, getAddress)
         && ReferenceEquals(mesh, restored)
         && mesh.Nodes.Any(node => node.Id == self && node.Address != getAddress());
+
+    private void StayOut()
+    {
+        if (_hasStayedOut)
+            return;
+        _hasStayedOut = true;
+        LogOtherAddress();
+        onJoined(null);
+    }
 
     private async Task ApplyAsync(AssignedMesh mesh, CancellationToken ct)
     {
@@ -252,6 +265,9 @@ internal sealed partial class MeshReconciler(
 
     [LoggerMessage(LogLevel.Information, "Set the MTU of the mesh to {Bytes} bytes after probing the other nodes")]
     private partial void LogMtuChanged(int bytes);
+
+    [LoggerMessage(LogLevel.Warning, "This machine's address has changed. It joins the mesh when a manager has accepted it")]
+    private partial void LogOtherAddress();
 
     [LoggerMessage(LogLevel.Error, "Could not connect to other nodes: {Reason}")]
     private partial void LogFailed(string reason);
