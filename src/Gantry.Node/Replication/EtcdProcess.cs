@@ -18,7 +18,7 @@ namespace Gantry.Nodes.Replication;
 /// </param>
 internal sealed partial class EtcdProcess(string[] launcher, TimeProvider time) : IEtcdProgram
 {
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
     public string? FindBinary(ReplicationSettings settings, string dataDirectory) =>
         EtcdBinary.Find(settings, dataDirectory);

@@ -126,12 +126,13 @@ public sealed class FailoverTests
     [Fact]
     public async Task A_node_to_which_the_leader_cannot_connect_stays_a_worker()
     {
-        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
         cluster.Etcd.BehindNat = cluster["two"].Address;
 
-        var failed = await cluster.RunAsync("node promote two", ExitCode.Error);
+        var failed = await cluster.RunAsync("node promote two three", ExitCode.Error);
 
         Assert.Contains("cannot connect to it", failed.Error, StringComparison.Ordinal);
+        Assert.Contains("three is a manager", failed.Out, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -101,15 +101,8 @@ internal sealed class MembershipLoop(
         )
             return;
 
-        // A learner behind NAT catches up over connections that it opens itself, but would fail as a voter.
-        if (
-            step is { Action: MembershipAction.Promote, Member.PeerUrl: { } url }
-            && !await local.CanConnectAsync(new Uri(url), ct)
-        )
-        {
-            await RecordProblemAsync(step, "The leader cannot connect to it.", ct);
+        if (step is { Action: MembershipAction.Promote, Member: { } learner } && !await CheckPeerPortAsync(learner, ct))
             return;
-        }
 
         // Changes of members cannot compare the term, and a former leader would remove those that it does not know.
         if (!await local.ConfirmLeadershipAsync())
@@ -126,11 +119,7 @@ internal sealed class MembershipLoop(
             problem = ex.Message;
         }
 
-        await RecordProblemAsync(step, problem, ct);
-    }
-
-    private ValueTask RecordProblemAsync(MembershipStep step, string? problem, CancellationToken ct) =>
-        store.UpdateAsync(
+        await store.UpdateAsync(
             tx =>
             {
                 if (step.Member is { } member && tx.State.FindMember(member.NodeId) == member)
@@ -138,6 +127,25 @@ internal sealed class MembershipLoop(
             },
             ct
         );
+    }
+
+    // A learner behind NAT catches up over connections that it opens itself, but would fail as a voter.
+    /// <returns>False if the promotion has failed, which makes room for the next learner.</returns>
+    private async Task<bool> CheckPeerPortAsync(ManagerMember learner, CancellationToken ct)
+    {
+        if (await local.CanConnectAsync(new Uri(learner.PeerUrl!), ct))
+            return true;
+        var problem = $"The leader cannot connect to it at {learner.PeerUrl}. Managers must reach each other's peer port.";
+        await store.UpdateAsync(
+            tx =>
+            {
+                if (tx.State.FindMember(learner.NodeId) == learner)
+                    MembershipDecision.Fail(tx, learner, problem, Time.GetUtcNow());
+            },
+            ct
+        );
+        return false;
+    }
 
     private static Task RunAsync(EtcdAdminClient etcd, MembershipStep step, CancellationToken ct) =>
         step switch
