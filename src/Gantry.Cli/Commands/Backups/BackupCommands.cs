@@ -232,7 +232,7 @@ internal static class BackupCommands
     private static Command CreateRm(SharedArguments shared)
     {
         var ids = CreateIdsArgument();
-        return new Command("rm", "Remove backups of volumes. Their space is freed within a day")
+        return new Command("rm", "Remove backups of volumes. In S3, their space is freed within a day")
             .With(ids, shared.Common.Yes)
             .WithAction(shared, async (context, ct) =>
             {

@@ -79,9 +79,11 @@ internal sealed class VolumeMovePlan
     }
 
     /// <returns>Why a service that uses the volumes cannot run on this node, in one sentence; null if all can.</returns>
-    public string? FindPlacementProblem(Node target) =>
+    /// <param name="movesWithOthers">Whether the services that these must be with move too.</param>
+    public string? FindPlacementProblem(Node target, bool movesWithOthers = false) =>
         _rejections
             .Value.Where(r => r.Rejection.NodeId == target.Id)
+            .Where(r => !movesWithOthers || r.Rejection.Filter != NodeFilterKind.Affinity)
             .Select(r => $"Service {r.Service} could not run on node {target.Name}: {r.Rejection.Reason.TrimEnd('.')}.")
             .FirstOrDefault();
 

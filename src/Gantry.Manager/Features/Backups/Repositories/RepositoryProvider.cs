@@ -50,10 +50,12 @@ internal sealed class RepositoryProvider(
     /// <summary>Says why a repository on the disk of another manager cannot be opened, and what to do.</summary>
     public static string DescribeOtherManager(Snapshot state, BackupRepository repository)
     {
-        var name = state.GetNodeName(repository.Manager!.Value);
-        return state.IsOnLostNode(repository.Name)
-            ? $"The backup is on the disk of manager {name}, which is down or was removed. Choose another backup by its ID: gantry backup ls"
-            : $"The backup is on the disk of manager {name}, which does not lead. Make it the leader first: gantry cluster transfer-leader {name}";
+        var (node, name) = (repository.Manager!.Value, state.GetNodeName(repository.Manager.Value));
+        var cause =
+            state.IsOnLostNode(repository.Name) ? "is down or was removed. Start it, or look for another backup: gantry backup ls"
+            : state.FindMember(node) is null ? $"is no longer a manager. Restore the backup there with --node {name}, or promote it and make it the leader."
+            : $"does not lead. Make it the leader first: gantry cluster transfer-leader {name}";
+        return $"The backup is on the disk of node {name}, which {cause}";
     }
 
     /// <returns>Null unless this cluster is a copy, and the original has a repository for the stack.</returns>

@@ -42,7 +42,7 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
             var backup = selection.Backup;
             var problem = FindProblem(state, selection, node, request, isAlone: selections.Count == 1)
                 ?? gateway.FindProblem(state, state.GetRepository(backup), node.Id)
-                ?? FindPlacementProblem(state, selection, node, change.Now);
+                ?? FindPlacementProblem(state, selection, node, isAlone: selections.Count == 1, change.Now);
             if (problem is not null)
                 throw ApiProblemFactory.CreateRefused(problem);
             RestoreHandler.Enqueue(batch, selection, node.Id, request.Path);
@@ -146,7 +146,7 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
     private static string? FindPlacementProblem(
         Snapshot state,
         BackupSelection selection,
-        Node node,
+        Node node, bool isAlone,
         DateTimeOffset now
     ) =>
         (
@@ -155,7 +155,7 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
                 volume is { Homes: [var home] }
                 && home.Node != node.Id
                 && state.Find(home.Node)?.State == NodeState.Ready
-            let problem = new VolumeMovePlan(state, volume, volume.Homes[0].Node, now).FindPlacementProblem(node)
+            let problem = new VolumeMovePlan(state, volume, volume.Homes[0].Node, now).FindPlacementProblem(node, movesWithOthers: !isAlone)
             where problem is not null
             select $"{problem} Restore the volume on another node, or under another name with --as."
         ).FirstOrDefault();
