@@ -200,7 +200,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             ct
         );
 
-    private static string? FindProblem(Snapshot state, User before, User after, PutUserRequest request, Actor actor) =>
+    private string? FindProblem(Snapshot state, User before, User after, PutUserRequest request, Actor actor) =>
         ValidateRules(before, request)
         ?? ValidateTrustRules(request.TrustRules)
         ?? ValidateTrustRules(request.TrustAdd)
@@ -209,7 +209,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         ?? ValidateGrants(state, after)
         ?? FindLockout(state, state.Users.Except([before]).Append(after), state.UserGroups, actor);
 
-    private static string? FindProblem(Snapshot state, UserGroup group, Actor actor) =>
+    private string? FindProblem(Snapshot state, UserGroup group, Actor actor) =>
         !NameRegex().IsMatch(group.Name)
             ? $"'{group.Name}' is not a valid name for a group: use up to 63 letters, digits and . _ @ + ' -."
         : group.Roles.Count == 0 ? $"Group '{group.Name}' needs at least one role. Set it with --role."
@@ -224,29 +224,29 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             );
 
     // Callers on the server's socket or with its admin token remain administrators, whatever happens to the users.
-    private static string? FindLockout(
-        Snapshot before,
-        IEnumerable<User> users,
-        IEnumerable<UserGroup> groups,
-        Actor actor
-    ) =>
-        !ReservedNames.Contains(actor.Name)
-        && HasAdmin(before, before.Users, before.UserGroups)
-        && !HasAdmin(before, users, groups)
+    private string? FindLockout(Snapshot before, IEnumerable<User> users, IEnumerable<UserGroup> groups, Actor actor)
+    {
+        return !ReservedNames.Contains(actor.Name) && (LosesLast(_ => true) || LosesLast(user => CanLogIn(before, user)))
             ? "After this change no user who can log in would have the role admin. Give it to another user first, or run the command on the server."
             : null;
 
-    private static bool HasAdmin(Snapshot state, IEnumerable<User> users, IEnumerable<UserGroup> groups) =>
-        users
-            .Where(user => CanLogIn(state, user))
-            .Any(user =>
-                user.Roles.Contains(Admin)
-                || groups.Any(group => user.Groups.Contains(group.Name) && group.Roles.Contains(Admin))
-            );
+        bool LosesLast(Func<User, bool> counts) =>
+            HasAdmin(before.Users.Where(counts), before.UserGroups) && !HasAdmin(users.Where(counts), groups);
+    }
 
-    private static bool CanLogIn(Snapshot state, User user) =>
+    private static bool HasAdmin(IEnumerable<User> users, IEnumerable<UserGroup> groups) =>
+        users.Any(user =>
+            user.Roles.Contains(Admin)
+            || groups.Any(group => user.Groups.Contains(group.Name) && group.Roles.Contains(Admin))
+        );
+
+    private bool CanLogIn(Snapshot state, User user) =>
         user is { PasswordHash: not null } or { ExternalId: not null } or { IsInvited: true }
-        || state.Credentials.Any(credential => credential.User == user.Name && credential.Roles.Count == 0);
+        || state.Credentials.Any(credential =>
+            credential is { Roles.Count: 0, IsPollOnly: false }
+            && credential.User == user.Name
+            && credential.ExpiresAt > time.GetUtcNow()
+        );
 
     private static bool AreDifferent<T>(IReadOnlyList<T> before, IReadOnlyList<T> after) =>
         !before.All(after.Contains) || !after.All(before.Contains);
