@@ -384,10 +384,7 @@ internal sealed partial class StateStore : IAsyncDisposable
     private async Task CommitAllAsync()
     {
         while (await _commits.WaitAsync())
-        {
             await CommitAsync(_commits.DequeueGroup(_current, _backend.Limits));
-            _committingSince = null;
-        }
     }
 
     private async Task CommitAsync(CommitGroup group)
@@ -398,11 +395,7 @@ internal sealed partial class StateStore : IAsyncDisposable
             {
                 ThrowIfOutage();
                 Failpoint.Hit("store.before-commit");
-                var start = _time.GetTimestamp();
-                _committingSince = new(start);
-                await _backend.CommitAsync(group.ToBatch());
-                _writeFailure = null;
-                ManagerMetrics.CommitDuration.Record(_time.GetElapsedTime(start).TotalSeconds);
+                await SaveAsync(group);
                 Failpoint.Hit("store.after-commit");
                 Publish(group);
             }
@@ -424,6 +417,23 @@ internal sealed partial class StateStore : IAsyncDisposable
             // succeed.
             _commits.Fail(group, ex, _current);
         }
+    }
+
+    private async Task SaveAsync(CommitGroup group)
+    {
+        var start = _time.GetTimestamp();
+        _committingSince = new(start);
+        try
+        {
+            await _backend.CommitAsync(group.ToBatch());
+        }
+        finally
+        {
+            _committingSince = null;
+        }
+
+        _writeFailure = null;
+        ManagerMetrics.CommitDuration.Record(_time.GetElapsedTime(start).TotalSeconds);
     }
 
     // Until the outcome is known, the snapshot may lack a saved commit, so nothing may be decided from it.

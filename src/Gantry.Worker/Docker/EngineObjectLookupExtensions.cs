@@ -32,7 +32,9 @@ internal static class EngineObjectLookupExtensions
                 }
                 // A stopped container that is damaged must not block its volumes.
                 catch (EngineException ex)
-                    when (ex.IsNotFound || (ex.Status is not null && container.State is "exited" or "dead" or "removing"))
+                    when (ex.IsNotFound
+                        || (ex.Status is not null && container.State is "exited" or "dead" or "removing")
+                    )
                 {
                     return null;
                 }

@@ -21,6 +21,9 @@ public sealed class StackOperatorTests
 
         await cluster.RunAsync("volume move blog_data --to two");
 
-        Assert.Equal("move/blog_data", Assert.Single(await cluster.ListAsync<NodeOperationItem>("operation ls")).Subject);
+        Assert.Equal(
+            "move/blog_data",
+            Assert.Single(await cluster.ListAsync<NodeOperationItem>("operation ls")).Subject
+        );
     }
 }

@@ -135,7 +135,8 @@ internal sealed class MembershipLoop(
     {
         if (await local.CanConnectAsync(new Uri(learner.PeerUrl!), ct))
             return true;
-        var problem = $"The leader cannot connect to it at {learner.PeerUrl}. Managers must reach each other's peer port.";
+        var problem =
+            $"The leader cannot connect to it at {learner.PeerUrl}. Managers must reach each other's peer port.";
         await store.UpdateAsync(
             tx =>
             {

@@ -91,7 +91,9 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
             state =>
                 state
                     .GetAll<NodeOperation>()
-                    .Where(operation => MaySee(state, caller, operation) && operation.Batch == (batch ?? operation.Batch))
+                    .Where(operation =>
+                        MaySee(state, caller, operation) && operation.Batch == (batch ?? operation.Batch)
+                    )
                     .Select(state.ToItem),
             item => $"{item.Id}",
             (state, id) =>

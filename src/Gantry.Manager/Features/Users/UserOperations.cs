@@ -226,7 +226,8 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
     // Callers on the server's socket or with its admin token remain administrators, whatever happens to the users.
     private string? FindLockout(Snapshot before, IEnumerable<User> users, IEnumerable<UserGroup> groups, Actor actor)
     {
-        return !ReservedNames.Contains(actor.Name) && (LosesLast(_ => true) || LosesLast(user => CanLogIn(before, user)))
+        return
+            !ReservedNames.Contains(actor.Name) && (LosesLast(_ => true) || LosesLast(user => CanLogIn(before, user)))
             ? "After this change no user who can log in would have the role admin. Give it to another user first, or run the command on the server."
             : null;
 

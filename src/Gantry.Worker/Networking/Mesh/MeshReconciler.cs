@@ -266,7 +266,10 @@ internal sealed partial class MeshReconciler(
     [LoggerMessage(LogLevel.Information, "Set the MTU of the mesh to {Bytes} bytes after probing the other nodes")]
     private partial void LogMtuChanged(int bytes);
 
-    [LoggerMessage(LogLevel.Warning, "This machine's address has changed. It joins the mesh when a manager has accepted it")]
+    [LoggerMessage(
+        LogLevel.Warning,
+        "This machine's address has changed. It joins the mesh when a manager has accepted it"
+    )]
     private partial void LogOtherAddress();
 
     [LoggerMessage(LogLevel.Error, "Could not connect to other nodes: {Reason}")]

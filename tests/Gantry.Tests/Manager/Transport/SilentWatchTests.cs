@@ -38,11 +38,20 @@ public sealed class SilentWatchTests
     public async Task A_list_gets_comments_while_only_other_objects_change()
     {
         var (ct, time, pipe) = (TestContext.Current.CancellationToken, new ManualTime(), new Pipe());
-        await using var store = await StateStore.OpenAsync(new MemoryBackend(), time, NullLogger<StateStore>.Instance, ct);
+        await using var store = await StateStore.OpenAsync(
+            new MemoryBackend(),
+            time,
+            NullLogger<StateStore>.Instance,
+            ct
+        );
         using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var http = new DefaultHttpContext { Response = { Body = pipe.Writer.AsStream() } };
         var nothing = new WatchableList<StackItem>(_ => [], item => item.Name, (_, _) => null, (_, _) => []);
-        var watching = new ListWatchStream<StackItem>(nothing, store, time).RunAsync(http, store.Current.Revision, stopCts.Token);
+        var watching = new ListWatchStream<StackItem>(nothing, store, time).RunAsync(
+            http,
+            store.Current.Revision,
+            stopCts.Token
+        );
         using var reader = new StreamReader(pipe.Reader.AsStream());
         var (line, node) = (reader.ReadLineAsync(ct).AsTask(), new SampleObjects().Node("n1"));
 
@@ -55,6 +64,8 @@ public sealed class SilentWatchTests
         Assert.True(line.IsCompleted);
         Assert.StartsWith(":", await line, StringComparison.Ordinal);
         await stopCts.CancelAsync();
-        await watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await watching.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
     }
 }

@@ -52,8 +52,10 @@ internal sealed class RepositoryProvider(
     {
         var (node, name) = (repository.Manager!.Value, state.GetNodeName(repository.Manager.Value));
         var cause =
-            state.IsOnLostNode(repository.Name) ? "is down or was removed. Start it, or look for another backup: gantry backup ls"
-            : state.FindMember(node) is null ? $"is no longer a manager. Restore the backup there with --node {name}, or promote it and make it the leader."
+            state.IsOnLostNode(repository.Name)
+                ? "is down or was removed. Start it, or look for another backup: gantry backup ls"
+            : state.FindMember(node) is null
+                ? $"is no longer a manager. Restore the backup there with --node {name}, or promote it and make it the leader."
             : $"does not lead. Make it the leader first: gantry cluster transfer-leader {name}";
         return $"The backup is on the disk of node {name}, which {cause}";
     }

@@ -146,7 +146,8 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
     private static string? FindPlacementProblem(
         Snapshot state,
         BackupSelection selection,
-        Node node, bool isAlone,
+        Node node,
+        bool isAlone,
         DateTimeOffset now
     ) =>
         (
@@ -155,7 +156,10 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
                 volume is { Homes: [var home] }
                 && home.Node != node.Id
                 && state.Find(home.Node)?.State == NodeState.Ready
-            let problem = new VolumeMovePlan(state, volume, volume.Homes[0].Node, now).FindPlacementProblem(node, movesWithOthers: !isAlone)
+            let problem = new VolumeMovePlan(state, volume, volume.Homes[0].Node, now).FindPlacementProblem(
+                node,
+                movesWithOthers: !isAlone
+            )
             where problem is not null
             select $"{problem} Restore the volume on another node, or under another name with --as."
         ).FirstOrDefault();
