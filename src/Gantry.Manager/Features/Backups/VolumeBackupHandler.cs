@@ -75,13 +75,7 @@ internal sealed class VolumeBackupHandler(
                     ? latest.Id
                     : await SaveAsync(plan, repository, volumes, latest, attempt, ct)
             );
-            if (!repository.Record.IsDamaged)
-                await catalog.ExpireAsync(
-                    repository,
-                    backups[^1],
-                    BackupRetention.IsApproved(attempt.State, service),
-                    ct
-                );
+            await catalog.ExpireAsync(repository, backups[^1], BackupRetention.IsApproved(attempt.State, service), ct);
         }
 
         if ((VolumeBackupSource.FindProblem(service, sources) ?? FindDamage(repository.Record)) is { } problem)

@@ -180,7 +180,7 @@ internal sealed class BackupCatalog(
             ct
         );
 
-    /// <summary>Removes the backups that a new one displaces.</summary>
+    /// <summary>Removes the backups that a new one displaces. In a damaged repository, an older one may be the only one that is whole.</summary>
     /// <param name="isApproved">See <see cref="BackupRetention.IsApproved"/>.</param>
     public Task ExpireAsync(OpenRepository repository, string added, bool isApproved, CancellationToken ct) =>
         RunLockedAsync(
@@ -191,7 +191,7 @@ internal sealed class BackupCatalog(
                 var isRead = state
                     .FindRepositoryUsers(repository.Record.Stack)
                     .Any(o => o.Type is NodeOperationType.RestoreVolumes or NodeOperationType.DrillBackup);
-                if (isRead || state.FindBackup(added) is not { } backup)
+                if (isRead || repository.Record.IsDamaged || state.FindBackup(added) is not { } backup)
                     return;
                 foreach (
                     var expired in BackupRetention.FindExpired(

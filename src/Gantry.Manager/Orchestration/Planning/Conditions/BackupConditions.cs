@@ -18,7 +18,7 @@ namespace Gantry.Manager.Orchestration.Planning.Conditions;
 internal static class BackupConditions
 {
     public const string DamageFix =
-        "Move that folder away, and make a new backup with 'gantry backup run'. Or repair it with restic: it is checked again each hour.";
+        "Move its files away, and make a new backup with 'gantry backup run'. Or repair it with restic: it is checked again each hour.";
 
     /// <summary>Drills run one at a time.</summary>
     private static readonly TimeSpan MaxDrillDelay = TimeSpan.FromHours(6);
