@@ -98,7 +98,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             actor.CreateEvent(
                 now,
                 isNew ? EventType.UserCreated : EventType.UserUpdated,
-                $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}{FormatTrust(next)}{(hasNewPassword ? ", new password" : "")}."
+                $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}{FormatSignIn(next)}{(hasNewPassword ? ", new password" : "")}."
             )
         );
         return next;
@@ -308,7 +308,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
 
     private static string FormatRules(IReadOnlyList<string> rules) => string.Concat(rules.Select(r => $", allow {r}"));
 
-    private static string FormatTrust(User user) =>
+    private static string FormatSignIn(User user) =>
         string.Concat((user.TrustRules ?? []).Select(rule => $", trust {rule}")) + (user.IsInvited ? ", invited" : "");
 
     private static string FormatRoles(User user) =>
