@@ -26,6 +26,8 @@ internal sealed class UpgradeRoutes(
     private const int MinTimeoutSeconds = 5;
     private const int MaxTimeoutSeconds = 3600;
 
+    private bool _isUploading;
+
     public void Map(ApiRouteTable routes)
     {
         routes.MapItem(ClusterApi.GetUpgrade, "Returns the running upgrade, or the last one.", (_, state) =>
@@ -62,6 +64,24 @@ internal sealed class UpgradeRoutes(
             throw ApiProblemFactory.CreateInvalidRequest(
                 $"Binaries are uploaded over a WebSocket with sub-protocol {NodeUpgradeResult.Protocol}: use 'gantry cluster upgrade'."
             );
+
+        // A node has one file for the new binary.
+        if (Interlocked.Exchange(ref _isUploading, true))
+            throw ApiProblemFactory.CreateRefused(
+                "Somebody else is uploading a binary. See who with 'gantry events', and retry when that upgrade has ended."
+            );
+        try
+        {
+            await CopyToNodesAsync(http, ct);
+        }
+        finally
+        {
+            Volatile.Write(ref _isUploading, false);
+        }
+    }
+
+    private async Task CopyToNodesAsync(HttpContext http, CancellationToken ct)
+    {
         var (nodes, actor) = (GetNodesOrRefuse(), http.Caller.Actor);
         var uploaded = actor.CreateEvent(
             time.GetUtcNow(),
