@@ -45,4 +45,6 @@ internal sealed class LinuxHostNetwork(TimeProvider time, ILoggerFactory logs) :
     public bool ForgetEndedConnections(IEnumerable<TaskAddress> container) => ConntrackTable.ForgetEnded(container);
 
     public bool IsAnyConnecting(IReadOnlySet<IPAddress> containers) => ConntrackTable.IsAnyConnecting(containers);
+
+    public void ForgetConnecting(IReadOnlySet<IPAddress> containers) => ConntrackTable.ForgetConnecting(containers);
 }

@@ -89,13 +89,27 @@ internal static class ConntrackTable
         try
         {
             using var socket = OpenNetfilterSocket();
-            return List(socket, AddressFamily.Unspecified, flow =>
-                    flow is { IsRouted: true, IsUnanswered: true } && containers.Contains(flow.Answering.Address)
-                ).Count > 0;
+            return List(socket, AddressFamily.Unspecified, flow => flow.IsConnectingTo(containers)).Count > 0;
         }
         catch (Exception ex) when (ex is SocketException or NetworkingException)
         {
             return false;
+        }
+    }
+
+    /// <summary>
+    /// Forgets the clients that still wait for one of the containers. Rules apply only to a flow's first packet, so each
+    /// retransmission would go to the same container, until the client gives up after two minutes.
+    /// </summary>
+    public static void ForgetConnecting(IReadOnlySet<IPAddress> containers)
+    {
+        try
+        {
+            Forget(AddressFamily.Unspecified, flow => flow.IsConnectingTo(containers));
+        }
+        catch (NetworkingException)
+        {
+            // The clients time out instead.
         }
     }
 

@@ -46,4 +46,7 @@ internal interface IHostNetwork
 
     /// <inheritdoc cref="ConntrackTable.IsAnyConnecting"/>
     bool IsAnyConnecting(IReadOnlySet<IPAddress> containers);
+
+    /// <inheritdoc cref="ConntrackTable.ForgetConnecting"/>
+    void ForgetConnecting(IReadOnlySet<IPAddress> containers);
 }

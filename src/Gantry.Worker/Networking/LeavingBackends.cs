@@ -35,11 +35,19 @@ internal sealed class LeavingBackends(IHostNetwork host, TimeProvider time)
         _current = remote;
     }
 
-    /// <summary>Reads all flows of the kernel, but only shortly after a container has left.</summary>
+    /// <summary>
+    /// Reads all flows of the kernel, but only shortly after a container has left. Clients that it has not answered in
+    /// time are routed anew.
+    /// </summary>
     public bool HaveClientsConnecting()
     {
-        if (_left.Count > 0 && time.GetElapsedTime(_since) < ConnectTimeout && host.IsAnyConnecting(_left))
-            return true;
+        if (_left.Count > 0 && host.IsAnyConnecting(_left))
+        {
+            if (time.GetElapsedTime(_since) < ConnectTimeout)
+                return true;
+            host.ForgetConnecting(_left);
+        }
+
         _left.Clear();
         return false;
     }

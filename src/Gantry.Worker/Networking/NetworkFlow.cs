@@ -29,6 +29,10 @@ internal sealed record NetworkFlow(
     /// <summary>Whether the flow goes through one of Gantry's published ports or virtual addresses.</summary>
     public bool IsRouted => (Mark & NftablesScriptBuilder.Mark) != 0;
 
+    /// <summary>Whether Gantry has routed it to one of the containers, which has not answered yet.</summary>
+    public bool IsConnectingTo(IReadOnlySet<IPAddress> containers) =>
+        IsRouted && IsUnanswered && containers.Contains(Answering.Address);
+
     /// <summary>
     /// Whether the UDP flow over IPv4 goes to a different place than a new flow would. Rules apply only to a flow's
     /// first packet, and a UDP flow ends only by silence, so a client that keeps sending would stay with a dead

@@ -57,4 +57,27 @@ public sealed class StaleRouteTests
                 Ct
             );
     }
+
+    // A client sends its first packet again for two minutes, and each follows the first.
+    [Fact]
+    public async Task A_client_that_connects_to_a_dead_container_reaches_its_replacement()
+    {
+        await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);
+        (await cluster.RunGantryAsync(Ct, "node", "update", "m1", "--availability", "pause")).ExpectSuccess();
+        await cluster.Server.DeployAndWaitAsync(
+            "shop",
+            "services: {site: {image: 'busybox:1.36', command: httpd -f -h /etc, stop_signal: SIGKILL, hostname: site, ports: ['8080:80']}}",
+            Ct
+        );
+        (await cluster.RunGantryAsync(Ct, "node", "update", "m1", "--availability", "active")).ExpectSuccess();
+
+        await cluster.Workers[0].Machine.CutAsync(Ct);
+        var answer = await new GantryCommand(cluster.ClientFolder)
+        {
+            Network = cluster.Lab.Switch.Neighbour,
+            Timeout = Eventually.StartTimeout,
+        }.RunScriptAsync($"busybox wget -qO- http://{cluster.ServerMachine.Address}:8080/hostname", Ct);
+
+        Assert.Equal("site", answer.ExpectSuccess().Output.Trim());
+    }
 }

@@ -85,6 +85,8 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
 
     public bool IsAnyConnecting(IReadOnlySet<IPAddress> containers) => false;
 
+    public void ForgetConnecting(IReadOnlySet<IPAddress> containers) { }
+
     public Task<PortRouteApplyResult> ApplyAsync(DesiredNftablesRuleset assigned, CancellationToken ct)
     {
         Rules = assigned;
