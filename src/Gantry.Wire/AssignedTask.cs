@@ -93,7 +93,7 @@ public sealed record AssignedTask(
     /// </summary>
     public bool NeedsExclusiveStorage { get; init; }
 
-    /// <summary>The port of its service's first route, for <see cref="ObservedTaskStatus.IsPortClosed"/>; null without one.</summary>
+    /// <summary>The main port of its service, for <see cref="ObservedTaskStatus.IsPortClosed"/>; null without one.</summary>
     public int? RoutePort { get; init; }
 
     /// <summary>See <see cref="LogOwner"/>. Null from a manager of an earlier version.</summary>

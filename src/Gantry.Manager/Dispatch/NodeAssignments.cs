@@ -97,7 +97,7 @@ internal sealed record NodeAssignments(
             PlainNetworks = stack?.PlainNetworks,
             AwaitsStartApproval = AwaitsStartApproval(state, task, service),
             StartTimeout = FindStartTimeout(task, service),
-            RoutePort = service?.FileSpec.Ingress.FirstOrDefault(route => route.Port > 0)?.Port,
+            RoutePort = service?.FileSpec.FindMainPort(),
             KeepsAnonymousVolumes = task.Run is null,
             NeedsExclusiveStorage = service is not null && StorageSharing.NeedsHandover(service),
             DrainFor = GetDrainTimeout(state, task, service),

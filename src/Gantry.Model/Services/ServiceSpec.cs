@@ -127,4 +127,16 @@ public sealed record ServiceSpec(
 
     /// <summary>Returns the ports that are published on every node, and those in host mode.</summary>
     public IEnumerable<PublishedPort> GetAllPorts() => Ports.Concat(Container.HostPorts);
+
+    /// <summary>
+    /// Returns the port on which a task must listen to replace another: that of the first route. Without a route or a
+    /// health check, it is the first published TCP port. Null if there is none.
+    /// </summary>
+    public int? FindMainPort() =>
+        Ingress.FirstOrDefault(route => route.Port > 0)?.Port
+        ?? (
+            Container is { HealthCheck: null, Probes: [] }
+                ? Ports.FirstOrDefault(port => port.Protocol == "tcp")?.Target
+                : null
+        );
 }

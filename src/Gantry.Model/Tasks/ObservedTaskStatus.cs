@@ -53,7 +53,7 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
     /// <summary>Whether the node's port rules route to the task. False for a task without published ports.</summary>
     public bool IsPublished { get; init; }
 
-    /// <summary>It runs, and has not listened on the port of its route yet.</summary>
+    /// <summary>It runs, and has not listened on the port of its first route, or on its first published port, yet.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPortClosed { get; init; }
 

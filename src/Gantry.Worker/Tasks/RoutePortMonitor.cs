@@ -3,7 +3,7 @@ using Gantry.Worker.Docker.Mapping;
 
 namespace Gantry.Worker.Tasks;
 
-/// <summary>Finds out when a task first listens on the port of its route. It opens no connection. Owned by the task's runner.</summary>
+/// <summary>Finds out when a task first listens on its main port. It opens no connection. Owned by the task's runner.</summary>
 internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider time)
 {
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(100);

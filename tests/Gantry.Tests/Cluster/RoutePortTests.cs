@@ -3,7 +3,7 @@ using Gantry.Tests.Cluster.Simulation;
 
 namespace Gantry.Tests.Cluster;
 
-/// <summary>Releases of a service that has a route and no health check, and whose program listens late.</summary>
+/// <summary>Releases of a service that has a route or a published port and no health check, and whose program listens late.</summary>
 [Collection(nameof(InProcess))]
 public sealed class RoutePortTests
 {
@@ -57,7 +57,7 @@ public sealed class RoutePortTests
             exitCode: ExitCode.DeploymentFailed
         );
 
-        Assert.Contains("does not listen on the port of its route", failed.Error, StringComparison.Ordinal);
+        Assert.Contains("does not listen on its routed or published port", failed.Error, StringComparison.Ordinal);
         Assert.Equal(["1 good", "2 good", "3 good"], cluster.ListVersions());
     }
 
@@ -75,6 +75,24 @@ public sealed class RoutePortTests
         Assert.Equal(3, cluster.RunningContainers().Count(container => container.Node.Name == "one"));
         cluster.Stepped += cluster["two"].Kernel.ClosedProcesses.Clear;
         await cluster.RunAsync("node drain one");
+    }
+
+    [Fact]
+    public async Task A_published_port_leads_to_the_old_task_until_the_new_one_listens()
+    {
+        const string Published =
+            "services: {web: {image: 'sim:runs', ports: ['8080:80'], environment: {VERSION: old}}}";
+        await using var cluster = await StartAsync();
+        await cluster.DeployAsync("shop", Published);
+
+        await cluster.DeployAsync("shop", Published.Replace("old", "slow", StringComparison.Ordinal), "--detach");
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(["1 old", "1 slow"], cluster.ListVersions());
+        Assert.Equal("old", Assert.Single(cluster["one"].GetBackends(8080))?.GetVariable("VERSION"));
+        cluster["one"].Kernel.ClosedProcesses.Clear();
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal("slow", Assert.Single(cluster["one"].GetBackends(8080))?.GetVariable("VERSION"));
     }
 
     private static async Task<TestCluster> StartAsync()

@@ -44,8 +44,7 @@ internal sealed class PublishedPortRoutes
         [
             .. from pair in _ports.Zip(_endpoints)
             let port = pair.First
-            let backends = pair
-                .Second.Where(e => e.IsReachableFrom(node) && (port.OnlyRevision ?? e.Revision) == e.Revision)
+            let backends = SelectEndpoints(port, pair.Second, node)
                 .Select(e => new PortRouteBackend(e.Address, GetTargetPort(port, e), e.Node != node))
                 .ToList()
             where backends.Count > 0 || port.OnlyRevision is null
@@ -62,6 +61,22 @@ internal sealed class PublishedPortRoutes
                 Fallbacks = isFallback ? backends : null,
             },
         ];
+
+    // The kernel cannot try another container when one refuses a connection, as the ingress does.
+    private static List<ServiceEndpoint> SelectEndpoints(
+        ServicePort port,
+        IReadOnlyList<ServiceEndpoint> all,
+        NodeId node
+    )
+    {
+        var reachable = all.Where(e => e.IsReachableFrom(node) && (port.OnlyRevision ?? e.Revision) == e.Revision)
+            .ToList();
+        return
+            port.Port.Target == port.Service.FileSpec.FindMainPort()
+            && reachable.FindAll(e => !e.IsPortClosed) is [_, ..] listening
+            ? listening
+            : reachable;
+    }
 
     private static List<ServicePort> CollectPorts(Snapshot state)
     {

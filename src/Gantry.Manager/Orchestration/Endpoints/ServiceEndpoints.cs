@@ -62,6 +62,7 @@ internal sealed class ServiceEndpoints
             select endpoint with
             {
                 Revision = task.Revision,
+                IsPortClosed = task.Observed.IsPortClosed,
                 IsFallback = isFallback,
                 IsShared = endpoint.IsShared && sharedIds.Contains(task.Id),
             },
@@ -116,6 +117,9 @@ internal sealed record ServiceEndpoint(NodeId Node, string Address, bool IsShare
     /// The service revision that the container runs. During an update, it determines the container's ports.
     /// </summary>
     public int Revision { get; init; }
+
+    /// <inheritdoc cref="ObservedTaskStatus.IsPortClosed"/>
+    public bool IsPortClosed { get; init; }
 
     /// <summary>It gets traffic only from nodes that reach no manager. This holds for all endpoints of a service, or for none.</summary>
     public bool IsFallback { get; init; }

@@ -83,7 +83,7 @@ internal static class StartFirstPolicy
     public static bool IsReady(Service service, ServiceTask old, ServiceTask successor) =>
         IsSafe(service) ? successor.IsInService && !AwaitsPort(old, successor) : successor.State >= TaskState.Ready;
 
-    /// <summary>Whether the old task listens on the port of its route, and its replacement does not yet.</summary>
+    /// <summary>Whether the old task listens on its main port, and its replacement does not yet.</summary>
     public static bool AwaitsPort(ServiceTask old, ServiceTask successor) =>
         successor is { IsInService: true, Observed.IsPortClosed: true }
         && old is { IsInService: true, Observed.IsPortClosed: false };

@@ -108,7 +108,7 @@ internal static class DrainBlockerFinder
             );
         var there = state.Find(to)?.Name ?? "another node";
         if (StartFirstPolicy.AwaitsPort(task, successor))
-            return ($"its replacement on {there} does not listen on the port of its route yet", false);
+            return ($"its replacement on {there} does not listen on its routed or published port yet", false);
         if (StartFirstPolicy.IsReady(service, task, successor))
             return (
                 $"its replacement {(StartFirstPolicy.IsSafe(service) ? "is receiving traffic" : "is ready")}.{DescribeDisruptionWait(state, service)}",

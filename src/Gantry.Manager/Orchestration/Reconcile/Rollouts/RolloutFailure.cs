@@ -151,7 +151,7 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
         }
 
         var reason = stuck.IsInService
-            ? "it does not listen on the port of its route. Check the port, and that the program listens on all addresses"
+            ? "it does not listen on its routed or published port. Check the port, and that the program listens on all addresses"
             : stuck.Observed.Reason.TrimEnd('.');
         return new RolloutFailure(
             stuck,

@@ -395,7 +395,7 @@ internal static class RolloutReconciler
     }
 
     /// <summary>
-    /// Whether a task does not listen on the port of its route yet, while one of another revision does. A route that is
+    /// Whether a task does not listen on its main port yet, while one of another revision does. A port that is
     /// wrong for both holds nothing up.
     /// </summary>
     public static bool AwaitsPort(ReconcileContext context, ServiceTask task) =>

@@ -44,7 +44,7 @@ internal static class TaskStartupStatusFormatter
             return $"its node {node.Name} is unreachable";
 
         if (task.Observed.IsPortClosed)
-            return "it does not listen on the port of its route yet";
+            return "it does not listen on its routed or published port yet";
 
         // The progress changes many times a second, and is shown by the task itself.
         if (task.Observed.PullingSince is { } since)
