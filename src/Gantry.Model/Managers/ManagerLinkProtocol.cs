@@ -6,6 +6,9 @@ public static class ManagerLinkProtocol
     /// <summary>Returns the leader's address; an empty text if the request has reached the leader directly.</summary>
     public const string LeaderPath = "/v1/link/leader";
 
+    /// <summary>On a follower: a stream that it connects to the leader's API port, for a node that cannot reach that itself.</summary>
+    public const string RelayPath = "/v1/link/relay";
+
     /// <summary>Marks a request that a follower forwards: the client's IP address, or <c>local</c> for its socket.</summary>
     public const string ForwardedForHeader = "Gantry-Forwarded-For";
 

@@ -87,6 +87,8 @@ internal sealed class FollowerApi : IAsyncDisposable
         // A worker's certificate cannot be passed on, and a second hop could form a loop.
         if (ForwardedRequest.IsClaimed(http) || http.Request.Path.Value?.Split('/') is ["", "v1", "link", _, _, ..])
             await ForwardedRequest.RejectAsync(http, $"Manager {_replica.Client.Credentials.Name} is not the leader.");
+        else if (tracker.Leader is { } target && http.Request.Path == ManagerLinkProtocol.RelayPath)
+            await LeaderRelay.ServeAsync(http, target, _replica.Client);
         else if (tracker.Leader is { } leader)
             return await _proxy.TryForwardAsync(http, leader);
         else if (tracker.Silence < tracker.MaxWait)

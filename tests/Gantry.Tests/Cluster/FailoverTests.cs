@@ -1,5 +1,6 @@
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
+using Gantry.Model.Nodes;
 using Gantry.Tests.Cluster.Simulation;
 
 namespace Gantry.Tests.Cluster;
@@ -22,6 +23,25 @@ public sealed class FailoverTests
         Assert.Equal(4, cluster.RunningContainers("shop_web").Count);
         await cluster["one"].StartAsync();
         Assert.Equal(4, (await cluster.GetAsync<ServiceItem>("service inspect shop_web", on: cluster["one"])).Wanted);
+    }
+
+    [Fact]
+    public async Task A_worker_that_reaches_only_one_follower_keeps_its_tasks_and_follows_a_change_of_the_leader()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 4, managers: 3);
+        await cluster.DeployAsync("shop", "services: {web: {image: 'sim:runs', deploy: {mode: global}}}");
+        var before = cluster.RunningContainers().Single(container => container.Node.Name == "four");
+
+        cluster["four"].Disconnect(cluster["one"]);
+        cluster["four"].Disconnect(cluster["two"]);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        Assert.Equal(NodeState.Ready, (await cluster.GetAsync<NodeItem>("node inspect four")).State);
+        await cluster.RunAsync("cluster transfer-leader two");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(NodeState.Ready, (await cluster.GetAsync<NodeItem>("node inspect four")).State);
+        Assert.Contains(before.Id, cluster.ListContainerIds());
+        await cluster.RunAsync("logs shop_web");
     }
 
     [Fact]

@@ -137,14 +137,15 @@ internal sealed class WorkerApiRoutes(
             "streams/{id}",
             "Opens a bidirectional stream that the manager has requested.",
             async (http, node, ct) =>
-                await JoinAsync(http, await managerClient.OpenStreamAsync(node, http.GetRouteText("id"), ct), ct)
+                await JoinStreamAsync(http, await managerClient.OpenStreamAsync(node, http.GetRouteText("id"), ct), ct)
         );
         MapNodeRoute(
             routes,
             HttpMethods.Post,
             "images",
             "Opens a bidirectional stream through which the node receives an image from another node.",
-            async (http, node, ct) => await JoinAsync(http, await managerClient.OpenImageStreamAsync(node, ct), ct)
+            async (http, node, ct) =>
+                await JoinStreamAsync(http, await managerClient.OpenImageStreamAsync(node, ct), ct)
         );
     }
 
@@ -251,7 +252,8 @@ internal sealed class WorkerApiRoutes(
             http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
-    private static async Task JoinAsync(HttpContext http, Stream other, CancellationToken ct)
+    /// <summary>Connects the request and the response with a stream until either side closes, and disposes the stream.</summary>
+    public static async Task JoinStreamAsync(HttpContext http, Stream other, CancellationToken ct)
     {
         await using var closing = other;
         await BeginBothWaysAsync(http, ct);

@@ -15,6 +15,9 @@ internal sealed class HttpDuplexStream(
 {
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>Disposed with the stream; null if others use the connection too.</summary>
+    public ManagerConnection? Connection { private get; init; }
+
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         answer.ReadAsync(buffer, cancellationToken);
 
@@ -59,6 +62,7 @@ internal sealed class HttpDuplexStream(
         {
             body.Close();
             response.Dispose();
+            Connection?.Dispose();
         }
 
         base.Dispose(disposing);

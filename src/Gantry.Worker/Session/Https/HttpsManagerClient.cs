@@ -35,7 +35,7 @@ internal sealed class HttpsManagerClient(
     private ManagerConnection? _streams;
     private HeartbeatStream? _heartbeats;
     private TaskCompletionSource _behind = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile string _address = credentials.Managers[0];
+    private volatile LeaderRoute _route = new(credentials.Managers[0]);
     private volatile bool _hasMetFollower;
     private volatile bool _hasUnsavedChanges;
     private long _epoch = folder.ReadEpoch();
@@ -194,7 +194,8 @@ internal sealed class HttpsManagerClient(
         Streams.OpenAsync(BuildPath(node, "images"), ct);
 
     /// <summary>Opens a connection to the manager of the session, for the HTTP/1.1 requests of another program.</summary>
-    public Task<Stream> OpenConnectionAsync(CancellationToken ct) => dialer.OpenAsync(Main.Manager, Credentials, ct);
+    public Task<Stream> OpenConnectionAsync(CancellationToken ct) =>
+        GetDialer(_route).OpenAsync(Main.Manager, Credentials, ct);
 
     /// <summary>
     /// Requests and stores the node's next certificate and the current CAs. The session continues: new requests use the
@@ -325,17 +326,24 @@ internal sealed class HttpsManagerClient(
     private void SelectNextAddress()
     {
         var addresses = Credentials.GetAddresses(FallbackAddress);
-        _address = addresses[(addresses.IndexOf(_address) + 1) % addresses.Count];
+        _route = new(addresses[(addresses.IndexOf(_route.Address) + 1) % addresses.Count]);
     }
 
-    private ManagerConnection Connect() => dialer.Connect(_address, Credentials);
+    private ManagerConnection Connect()
+    {
+        var route = _route;
+        return GetDialer(route).Connect(route.Address, Credentials);
+    }
+
+    private ManagerDialer GetDialer(LeaderRoute route) =>
+        route.Relay is { } follower ? dialer.RelayThrough(follower, Credentials) : dialer;
 
     private async Task SelectLeaderAsync(CancellationToken ct)
     {
         var known = Credentials;
         if (known.Managers.Count > 1 || _hasMetFollower)
-            _address = await LeaderLocator.FindAsync(known.GetAddresses(FallbackAddress), known, dialer, ct)
-                ?? _address;
+            _route = await LeaderLocator.FindAsync(known.GetAddresses(FallbackAddress), known, dialer, time, ct)
+                ?? _route;
     }
 
     // Managers and their CAs change: store the current ones for the time when the known ones are gone.

@@ -90,7 +90,8 @@ internal sealed class ManagerConnection : IDisposable
     }
 
     /// <summary>Opens a bidirectional stream: the request body stays open while the response is read.</summary>
-    public async Task<Stream> OpenAsync(string path, CancellationToken ct)
+    /// <param name="closesConnection">Whether disposing the stream also disposes this connection.</param>
+    public async Task<Stream> OpenAsync(string path, CancellationToken ct, bool closesConnection = false)
     {
         var body = new PushStreamContent();
         var request = CreateRequest(HttpMethod.Post, path);
@@ -103,7 +104,10 @@ internal sealed class ManagerConnection : IDisposable
         try
         {
             var opened = await body.Opened.WaitAsync(ResponseTimeout, _time, ct);
-            return new HttpDuplexStream(await response.Content.ReadAsStreamAsync(ct), opened, body, response, _time);
+            return new HttpDuplexStream(await response.Content.ReadAsStreamAsync(ct), opened, body, response, _time)
+            {
+                Connection = closesConnection ? this : null,
+            };
         }
         catch (Exception ex)
         {

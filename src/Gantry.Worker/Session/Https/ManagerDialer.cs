@@ -2,7 +2,9 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Gantry.Host.Streams;
+using Gantry.Model.Managers;
 using Gantry.Model.Threading;
+using Gantry.Wire;
 
 namespace Gantry.Worker.Session.Https;
 
@@ -27,6 +29,35 @@ internal sealed class ManagerDialer(
     public ManagerConnection Connect(Uri manager, SslClientAuthenticationOptions tls) =>
         new(manager, CreateHandler(tls), time);
 
+    /// <summary>Returns a dialer whose connections a follower passes on to the leader. TLS still ends at the leader.</summary>
+    public ManagerDialer RelayThrough(string follower, NodeCredentials credentials) => new(time, async (_, ct) =>
+        {
+            var connection = Connect(follower, credentials);
+            try
+            {
+                return await connection.OpenAsync(ManagerLinkProtocol.RelayPath, ct, closesConnection: true);
+            }
+            catch (Exception ex)
+            {
+                connection.Dispose();
+                if (ex is WorkerConnectionException)
+                    throw new IOException($"The relay through {follower} has failed: {ex.Message}");
+                throw;
+            }
+        });
+
+    /// <summary>Opens a stream to a manager's API port, without TLS.</summary>
+    /// <exception cref="TimeoutException">The manager does not answer.</exception>
+    public Task<Stream> DialAsync(Uri manager, CancellationToken ct) =>
+        TimeoutRunner.RunAsync(
+            DialTimeout,
+            time,
+            token =>
+                (connect ?? SocketDialer.ConnectTcpAsync)(new DnsEndPoint(manager.IdnHost, manager.Port), token)
+                    .AsTask(),
+            ct
+        );
+
     /// <summary>Opens a connection as a node of the cluster, for the HTTP/1.1 requests of another program.</summary>
     public Task<Stream> OpenAsync(Uri manager, NodeCredentials credentials, CancellationToken ct) =>
         TimeoutRunner.RunAsync<Stream>(
@@ -34,14 +65,13 @@ internal sealed class ManagerDialer(
             time,
             async token =>
             {
-                var endpoint = new DnsEndPoint(manager.IdnHost, manager.Port);
-                var stream = new SslStream(await (connect ?? SocketDialer.ConnectTcpAsync)(endpoint, token));
+                var stream = new SslStream(await DialAsync(manager, token));
                 var tls = ManagerCertificateValidator.CreateOptions(
                     credentials.Authorities,
                     credentials.Certificate,
                     time
                 );
-                tls.TargetHost = endpoint.Host;
+                tls.TargetHost = manager.IdnHost;
                 try
                 {
                     await stream.AuthenticateAsClientAsync(tls, token);

@@ -38,6 +38,10 @@ internal sealed record NodeCredentials(
     public List<string> GetAddresses(Uri? fallback) =>
         [.. Managers.Union(fallback is null ? [] : [fallback.GetLeftPart(UriPartial.Authority)])];
 
+    /// <summary>Whether a CA of the cluster has issued the certificate. It may have expired, or be that of a removed node.</summary>
+    public bool IsFromCluster(X509Certificate2 certificate) =>
+        Authorities.Any(authority => IsIssuedBy(authority, certificate));
+
     // The old and the new CA have the same name: only the signature tells them apart.
     private static bool IsIssuedBy(X509Certificate2 authority, X509Certificate2 certificate)
     {

@@ -130,7 +130,11 @@ internal sealed class ClusterChecker(TestCluster cluster, Workload workload, Ale
     {
         var works =
             cluster[node.Name] is { IsRunning: true, Engine.Gate.IsDown: false } machine
-            && cluster.Network.CanReach(machine.Address, leader.Address);
+            && cluster.Nodes.Any(manager =>
+                manager.IsRunningManager
+                && cluster.Network.CanReach(machine.Address, manager.Address)
+                && cluster.Network.CanReach(manager.Address, leader.Address)
+            );
         workload.Check(works == (node.State == NodeState.Ready), $"Truth: node {node.Name} is shown as {node.State}");
         workload.Check(
             works
