@@ -35,10 +35,13 @@ internal sealed partial class WorkerRole(NodeContext node, NodeRole joinAs)
         while (true)
         {
             await Task.Delay(2 * PollInterval, node.Time, ct);
+
+            // Without a worker, the node has no session that would tell it.
+            if (_settings.HasWorker)
+                await node.Worker.WaitForPromotionAsync(ct);
             try
             {
-                // Without a worker, the node has no session that would tell it.
-                if ((node.Worker.IsPromoted || !_settings.HasWorker) && await TryBecomeManagerAsync(client, ct))
+                if (await TryBecomeManagerAsync(client, ct))
                     return;
             }
             catch (Exception ex) when (ex is WorkerConnectionException or IOException or HttpRequestException)

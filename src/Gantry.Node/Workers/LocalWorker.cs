@@ -45,8 +45,8 @@ internal sealed partial class LocalWorker(ServerSettings settings, NodePlatform 
 
     public NodeCredentialsStore CredentialsStore { get; } = new(settings.DataDirectory);
 
-    /// <inheritdoc cref="SwitchingManagerClient.IsPromoted"/>
-    public bool IsPromoted => _link.IsPromoted;
+    /// <inheritdoc cref="SwitchingManagerClient.WaitForPromotionAsync"/>
+    public Task WaitForPromotionAsync(CancellationToken ct) => _link.WaitForPromotionAsync(ct);
 
     /// <summary>Keeps other processes out of the data directory, until <see cref="DisconnectAsync"/>.</summary>
     public async Task LockDirectoryAsync(CancellationToken ct) =>

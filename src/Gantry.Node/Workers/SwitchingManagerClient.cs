@@ -1,6 +1,7 @@
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
+using Gantry.Model.Threading;
 using Gantry.Wire;
 
 namespace Gantry.Nodes.Workers;
@@ -11,13 +12,12 @@ namespace Gantry.Nodes.Workers;
 /// </summary>
 internal sealed class SwitchingManagerClient : IManagerClient
 {
+    private readonly ChangeSignal _registered = new();
     private volatile IManagerClient? _session;
+    private volatile bool _isPromoted;
 
     /// <summary>The link for the next session; null while the node changes its role.</summary>
     public IManagerClient? Target { get; set; }
-
-    /// <summary>Whether the manager has said, at the start of the last session, that the node was promoted.</summary>
-    public bool IsPromoted { get; private set; }
 
     private IManagerClient Session =>
         _session ?? throw new WorkerConnectionException("The manager on this node is starting.");
@@ -26,8 +26,16 @@ internal sealed class SwitchingManagerClient : IManagerClient
     {
         _session = Target;
         var response = await Session.RegisterAsync(hello, ct);
-        IsPromoted = response.IsPromoted;
+        _isPromoted = response.IsPromoted;
+        _registered.Raise();
         return response;
+    }
+
+    /// <summary>Returns once the manager has said, at the start of the last session, that the node was promoted.</summary>
+    public async Task WaitForPromotionAsync(CancellationToken ct)
+    {
+        for (var registered = _registered.Next; !_isPromoted; registered = _registered.Next)
+            await registered.WaitAsync(ct);
     }
 
     public IAsyncEnumerable<ManagerToWorkerMessage> ReceiveAsync(NodeId node, CancellationToken ct) =>

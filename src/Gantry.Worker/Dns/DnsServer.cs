@@ -23,9 +23,6 @@ internal sealed partial class DnsServer : BackgroundService
     // The server that we replace may still hold the port for a moment. "Bound again within a second."
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How often listeners that are bound are checked for a failure.</summary>
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
-
     private readonly DnsSettings _settings;
     private readonly TimeProvider _time;
     private readonly ILogger<DnsServer> _log;
@@ -122,10 +119,14 @@ internal sealed partial class DnsServer : BackgroundService
             while (true)
             {
                 await MatchListenersAsync(stoppingToken);
-                await Task.WhenAny(
-                    change,
-                    Task.Delay(Problems.Count > 0 ? RetryInterval : CheckInterval, _time, stoppingToken)
-                );
+                List<Task> reasons = [change, .. _listeners.Values.Select(listener => listener.Ended)];
+                if (Problems.Count > 0)
+                    reasons.Add(Task.Delay(RetryInterval, _time, stoppingToken));
+                await Task.WhenAny(reasons);
+
+                // A listener that fails again and again must not keep the processor busy.
+                if (!change.IsCompleted && Problems.Count == 0)
+                    await Task.Delay(RetryInterval, _time, stoppingToken);
                 stoppingToken.ThrowIfCancellationRequested();
                 if (change.IsCompleted)
                     change = _changes.Reader.ReadAsync(stoppingToken).AsTask();
@@ -148,7 +149,9 @@ internal sealed partial class DnsServer : BackgroundService
     {
         var desired = Volatile.Read(ref _desired);
         foreach (
-            var (endpoint, listener) in _listeners.Where(l => !desired.Contains(l.Key) || l.Value.HasEnded).ToList()
+            var (endpoint, listener) in _listeners
+                .Where(l => !desired.Contains(l.Key) || l.Value.Ended.IsCompleted)
+                .ToList()
         )
         {
             _listeners.Remove(endpoint);
@@ -204,7 +207,7 @@ internal sealed partial class DnsServer : BackgroundService
         }
 
         // If only one loop has failed, both are closed and bound again.
-        public bool HasEnded => _loops.IsCompleted;
+        public Task Ended => _loops;
 
         public IPEndPoint Endpoint => (IPEndPoint)_socket.Udp.LocalEndPoint!;
 

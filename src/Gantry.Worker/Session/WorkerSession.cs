@@ -45,8 +45,11 @@ internal sealed partial class WorkerSession(
     /// <summary>How often the node is checked for changes to report.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>How often the node's load is reported if nothing else has changed.</summary>
+    /// <summary>How often the node's load is reported if nothing else has changed. A quiet node is checked only then.</summary>
     private static readonly TimeSpan UsageInterval = TimeSpan.FromSeconds(10);
+
+    /// <summary>A node is quiet once it has had no message, command or change for this long.</summary>
+    private static readonly TimeSpan QuietAfter = TimeSpan.FromSeconds(15);
 
     /// <summary>
     /// How long reports that trigger no action are batched: a pull's progress, or an intermediate state.
@@ -54,7 +57,9 @@ internal sealed partial class WorkerSession(
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly ChangeSignal _removalsAssigned = new();
+    private readonly ChangeSignal _activity = new();
     private IReadOnlyList<string> _volumesToRemove = [];
+    private long _activeAt;
     private volatile bool _sendsInventory;
     private long _term;
     private long _version;
@@ -162,10 +167,23 @@ internal sealed partial class WorkerSession(
         {
             _sendsInventory = message.WantsInventory ?? _sendsInventory;
             if (message.StreamId is { } streamId)
-                _ = commands.ServeAsync(streamId, ct);
+                _ = ServeAsync(streamId, ct);
             if (message.Assignments is { } assignments)
                 await FollowAsync(assignments, ct);
+            RecordActivity();
         }
+    }
+
+    private async Task ServeAsync(string streamId, CancellationToken ct)
+    {
+        await commands.ServeAsync(streamId, ct);
+        RecordActivity();
+    }
+
+    private void RecordActivity()
+    {
+        Volatile.Write(ref _activeAt, time.GetTimestamp());
+        _activity.Raise();
     }
 
     private async Task FollowAsync(Assignments assignments, CancellationToken ct)
@@ -265,27 +283,13 @@ internal sealed partial class WorkerSession(
                 context.Volumes.NextCreation,
                 statusCollector.Images.Next
             );
-            var report = await statusCollector.ReportAsync(identity.Id, ct) with
-            {
-                HeldPorts = discovery.Held,
-                RulesRepairedAt =
-                    Nullable.Compare(discovery.RepairedAt, mesh.RepairedAt) > 0
-                        ? discovery.RepairedAt
-                        : mesh.RepairedAt,
-                IngressProblem = ingress.Problem,
-                MeshProblem = mesh.Link is null ? mesh.Problem : null,
-                RulesProblem = discovery.Failure,
-                SilentPeers = mesh.Link?.SilentPeers ?? [],
-            };
-            if (_sendsInventory)
-                report = await statusCollector.AddInventoryAsync(report, mesh.Assigned, ct);
+            var report = await BuildReportAsync(ct);
             var lasting = JsonWithoutDefaults.WriteBytes(report);
             var images = statusCollector.Images.Images;
-            if (
-                !lasting.AsSpan().SequenceEqual(reported)
-                || images != reportedImages
-                || time.GetElapsedTime(reportedAt) >= UsageInterval
-            )
+            var isChanged = !lasting.AsSpan().SequenceEqual(reported) || images != reportedImages;
+            if (isChanged)
+                RecordActivity();
+            if (isChanged || time.GetElapsedTime(reportedAt) >= UsageInterval)
             {
                 await managerClient.ReportAsync(
                     statusCollector.WithUsage(report) with
@@ -298,7 +302,7 @@ internal sealed partial class WorkerSession(
                 (reported, reportedAt, reportedImages) = (lasting, time.GetTimestamp(), images);
             }
 
-            var due = Task.WhenAny(held, engine, image, Task.Delay(PollInterval, time, ct));
+            var due = Task.WhenAny(held, engine, image, WaitForNextCheckAsync(reportedAt, ct));
 
             // Wait a moment: reporting queries the engine, which is busy creating the container that the new network or
             // volume is for.
@@ -306,6 +310,34 @@ internal sealed partial class WorkerSession(
                 await Task.WhenAny(due, Task.Delay(ReportInterval, time, ct));
             ct.ThrowIfCancellationRequested();
         }
+    }
+
+    private async Task<NodeReport> BuildReportAsync(CancellationToken ct)
+    {
+        var report = await statusCollector.ReportAsync(identity.Id, ct) with
+        {
+            HeldPorts = discovery.Held,
+            RulesRepairedAt =
+                Nullable.Compare(discovery.RepairedAt, mesh.RepairedAt) > 0 ? discovery.RepairedAt : mesh.RepairedAt,
+            IngressProblem = ingress.Problem,
+            MeshProblem = mesh.Link is null ? mesh.Problem : null,
+            RulesProblem = discovery.Failure,
+            SilentPeers = mesh.Link?.SilentPeers ?? [],
+        };
+        return _sendsInventory ? await statusCollector.AddInventoryAsync(report, mesh.Assigned, ct) : report;
+    }
+
+    // Each check lists the engine's networks and volumes, which is most of the work of an idle node.
+    private Task WaitForNextCheckAsync(long reportedAt, CancellationToken ct)
+    {
+        var (activity, earliest) = (_activity.Next, Task.Delay(PollInterval, time, ct));
+        var untilUsage = UsageInterval - time.GetElapsedTime(reportedAt);
+        if (time.GetElapsedTime(Volatile.Read(ref _activeAt)) < QuietAfter || untilUsage <= PollInterval)
+            return earliest;
+
+        // Timers count whole milliseconds, and may end that much early.
+        var usage = Task.Delay(untilUsage + TimeSpan.FromMilliseconds(5), time, ct);
+        return Task.WhenAll(earliest, Task.WhenAny(activity, usage));
     }
 
     private async Task RemoveVolumesAsync(CancellationToken ct)
