@@ -80,6 +80,9 @@ public sealed record NodeReport(
     /// <inheritdoc cref="Node.RulesProblem"/>
     public string? RulesProblem { get; init; }
 
+    /// <summary>Whether a write to its data directory hangs.</summary>
+    public bool IsDiskStalled { get; init; }
+
     /// <summary>The names of the nodes from which no packet arrives through the mesh.</summary>
     public IReadOnlyList<string> SilentPeers
     {

@@ -12,6 +12,7 @@ public static class ConditionType
     public const string CommitWaiting = "commit_waiting";
     public const string CrashLoop = "crash_loop";
     public const string DiskFilling = "disk_filling";
+    public const string DiskStalled = "disk_stalled";
     public const string DrillFailed = "drill_failed";
     public const string FolderLeftBehind = "folder_left_behind";
     public const string FrequentRestarts = "frequent_restarts";

@@ -190,6 +190,10 @@ public sealed record Node(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? RulesProblem { get; init; }
 
+    /// <summary>Since when it reports that a write to its data directory hangs. Null: none does.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public DateTimeOffset? DiskStalledSince { get; init; }
+
     /// <summary>The names of the ready nodes that it cannot reach through the mesh. Null: none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public IReadOnlyList<string>? SilentPeers { get; init; }

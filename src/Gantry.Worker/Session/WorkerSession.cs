@@ -256,7 +256,7 @@ internal sealed partial class WorkerSession(
             );
             contact.RecordContact();
             if (tasks.Current.Any(runner => runner.Wanted.StopAfter is not null))
-                stateFiles.SaveContact();
+                await stateFiles.SaveContactAsync(ct);
             if (response.HeartbeatEvery is { } interval && interval > TimeSpan.Zero && interval != timer.Period)
                 contact.HeartbeatEvery = timer.Period = interval;
             if (await Task.WhenAny(tick, applied, routed) != tick)
@@ -322,6 +322,7 @@ internal sealed partial class WorkerSession(
             IngressProblem = ingress.Problem,
             MeshProblem = mesh.Link is null ? mesh.Problem : null,
             RulesProblem = discovery.Failure,
+            IsDiskStalled = stateFiles.IsDiskStalled,
             SilentPeers = mesh.Link?.SilentPeers ?? [],
         };
         return _sendsInventory ? await statusCollector.AddInventoryAsync(report, mesh.Assigned, ct) : report;

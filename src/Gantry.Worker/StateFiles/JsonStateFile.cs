@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using System.Threading.Channels;
@@ -21,14 +22,23 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> type
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
 
+    /// <summary>A disk that hangs must not stop the work that only wants its state remembered.</summary>
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _lock = new();
     private readonly Channel<bool> _changed = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { SingleReader = true, FullMode = BoundedChannelFullMode.DropWrite }
     );
 
     private volatile T? _newest;
     private byte[] _written = [];
+    private Task<bool> _writing = Task.FromResult(true);
+    private volatile StrongBox<long>? _writingSince;
 
     public bool CreatesFolder { private get; init; }
+
+    /// <summary>How long the current write has taken so far; zero if there is none.</summary>
+    public TimeSpan WriteTime => _writingSince is { } since ? time.GetElapsedTime(since.Value) : TimeSpan.Zero;
 
     /// <returns>Null if the file is missing or invalid.</returns>
     /// <param name="checkedForm">
@@ -84,9 +94,29 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> type
         return TryWrite();
     }
 
-    /// <summary>Deletes the file before it returns. Not for use with <see cref="RunAsync"/>.</summary>
+    /// <summary>Like <see cref="TryWrite(T)"/>, but waits for two seconds at most. Not for concurrent use.</summary>
+    /// <returns>False if the write has failed, or has not ended yet. It may still succeed later.</returns>
+    public async Task<bool> TryWriteAsync(T content, CancellationToken ct)
+    {
+        if (!_writing.IsCompleted)
+            return false;
+        _newest = content;
+        _writing = Task.Run(TryWrite, CancellationToken.None);
+        try
+        {
+            return await _writing.WaitAsync(MaxWait, time, ct);
+        }
+        catch (TimeoutException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Deletes the file before it returns, however long that takes. Not for use with <see cref="RunAsync"/>.</summary>
     public void Delete()
     {
+        using var locked = _lock.EnterScope();
+        _newest = null;
         try
         {
             if (File.Exists(path))
@@ -101,11 +131,13 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> type
 
     private bool TryWrite()
     {
+        using var locked = _lock.EnterScope();
         if (_newest is not { } content)
             return true;
         var bytes = JsonSerializer.SerializeToUtf8Bytes(content, typeInfo);
         if (bytes.AsSpan().SequenceEqual(_written))
             return true;
+        _writingSince = new(time.GetTimestamp());
         try
         {
             if (CreatesFolder)
@@ -118,6 +150,10 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> type
         {
             LogNotWritten(path, ex.Message);
             return false;
+        }
+        finally
+        {
+            _writingSince = null;
         }
     }
 

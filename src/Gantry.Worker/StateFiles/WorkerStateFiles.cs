@@ -18,6 +18,8 @@ internal sealed class WorkerStateFiles(
 {
     private const string RoutesFile = "routes.json";
 
+    private static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(20);
+
     private readonly JsonStateFile<StoredServiceDiscoveryState> _routes = new(
         Path.Combine(folder, RoutesFile),
         WorkerStateJsonContext.Default.StoredServiceDiscoveryState,
@@ -70,6 +72,9 @@ internal sealed class WorkerStateFiles(
             log
         );
 
+    /// <summary>Whether a write to the data folder hangs. Each assignment and each change of a route causes one.</summary>
+    public bool IsDiskStalled => _routes.WriteTime > StalledAfter || _revisions[^1].WriteTime > StalledAfter;
+
     /// <summary>Whether the data folder is older than what this machine has followed since its boot.</summary>
     public bool IsSetBack() => LoadRevision() != _revisions[^1].Load(revision => revision);
 
@@ -82,7 +87,7 @@ internal sealed class WorkerStateFiles(
     public TimeSpan LoadSilence() =>
         time.GetUtcNow() - _contact.Load(contact => contact)?.At is { Ticks: > 0 } silence ? silence : TimeSpan.Zero;
 
-    public void SaveContact() => _contact.TryWrite(new LastContact(time.GetUtcNow()));
+    public Task SaveContactAsync(CancellationToken ct) => _contact.TryWriteAsync(new LastContact(time.GetUtcNow()), ct);
 
     /// <inheritdoc cref="WorkerHello.Followed"/>
     public FollowedRevision? LoadRevision() =>

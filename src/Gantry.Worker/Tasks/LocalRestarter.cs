@@ -56,7 +56,7 @@ internal sealed partial class LocalRestarter
 
     public InterruptionDetector Interruption { get; }
 
-    /// <summary>Whether the last <see cref="Save"/> has failed, usually on a full disk.</summary>
+    /// <summary>Whether the last <see cref="SaveAsync"/> has failed, because the disk is full or hangs.</summary>
     public bool HasUnsavedChanges { get; private set; }
 
     public bool IsRequested => _request is not null;
@@ -101,17 +101,15 @@ internal sealed partial class LocalRestarter
     }
 
     /// <summary>Saves what a worker without a manager would need, or deletes it if the task must not run on. Idempotent.</summary>
-    public void Save(AssignedTask task, TaskState state)
+    public async Task SaveAsync(AssignedTask task, TaskState state, CancellationToken ct)
     {
-        HasUnsavedChanges = false;
         if (
             task.Desired > DesiredTaskState.Running
             || state.IsTerminal()
             || task is { LocalRestartPolicy: null, StopAfter: null }
         )
         {
-            _file.Delete();
-            _saved = null;
+            DeleteSaved();
             return;
         }
 
@@ -126,12 +124,20 @@ internal sealed partial class LocalRestarter
             _history,
             _stop
         );
-        if (state != TaskState.Running || next == _saved)
+        if (state != TaskState.Running || (next == _saved && !HasUnsavedChanges))
             return;
-        HasUnsavedChanges = !_file.TryWrite(next);
-        _saved = HasUnsavedChanges ? null : next;
-        if (HasUnsavedChanges && task.RestartRules is { WaitsAtBoot: true })
+        var mayStartAtBoot = _saved is { Task.RestartRules: not { WaitsAtBoot: true } };
+        (_saved, HasUnsavedChanges) = (next, true);
+        HasUnsavedChanges = !await _file.TryWriteAsync(next, ct);
+        if (HasUnsavedChanges && mayStartAtBoot && task.RestartRules is { WaitsAtBoot: true })
             _file.Delete();
+    }
+
+    /// <summary>Makes sure that no later worker restarts the task. Waits for the disk, even if it hangs.</summary>
+    public void DeleteSaved()
+    {
+        _file.Delete();
+        (_saved, HasUnsavedChanges) = (null, false);
     }
 
     /// <summary>Begins a new request.</summary>
@@ -196,7 +202,7 @@ internal sealed partial class LocalRestarter
             return false;
 
         // Otherwise the next worker would take an exit with code 0 for a completion.
-        Save(task, status.State);
+        await SaveAsync(task, status.State, ct);
         return true;
     }
 

@@ -198,7 +198,7 @@ internal sealed partial class TaskRunner(
     private async Task<bool> AdvanceAsync(IDisposable? lease, CancellationToken ct)
     {
         // Also while the engine is down.
-        _restarter.Save(_desired, _observed.State);
+        await _restarter.SaveAsync(_desired, _observed.State, ct);
         if (_isProcessUnsure)
             FindProcess();
         if (_isStale)
@@ -206,7 +206,7 @@ internal sealed partial class TaskRunner(
         await _probes.FollowAsync(_desired, _container, _wake.Signal, ct);
 
         var desired = _desired;
-        _restarter.Save(desired, _observed.State);
+        await _restarter.SaveAsync(desired, _observed.State, ct);
         switch (TaskRunnerStep.Decide(_client.GetDesiredState(desired, _container), _observed.State, _container))
         {
             case TaskRunnerStep.Prepare:
@@ -727,7 +727,7 @@ internal sealed partial class TaskRunner(
         _restarter.RecordStatus(observed);
         if (observed.State.IsTerminal())
         {
-            _restarter.Save(_desired, observed.State);
+            _restarter.DeleteSaved();
             context.Files.Remove(Id);
         }
 

@@ -18,11 +18,12 @@ internal static class NodeConditions
             [
                 .. new[]
                 {
-                    FindDown(AccountForRestore(state, node), state.GetMembers().Count > 1),
+                    FindDown(AccountForRestore(state, node)),
                     FindNetworkProblem(state, node),
                     FindClones(node),
                     FindFlapping(node),
                     FindRejection(state, node),
+                    FindStalledDisk(node),
                     FindFullDisk(state, node),
                     FindIngressProblem(node),
                 }.OfType<Condition>(),
@@ -49,34 +50,28 @@ internal static class NodeConditions
     private static Condition Create(Node node, string type, string reason, string message, string fix) =>
         new(Condition.OfNode, node.Name, type, reason, message, fix);
 
-    private static Condition? FindDown(Node node, bool hasSeveralManagers)
+    private static Condition? FindDown(Node node)
     {
         if (node.State == NodeState.Ready)
             return null;
-        var check =
-            "Check the machine, and run 'gantry doctor' on it."
-            + (
-                hasSeveralManagers
-                    ? " It must reach the API of every manager, because followers do not relay workers."
-                    : ""
-            );
+        const string Check = "Check the machine, and run 'gantry doctor' on it.";
         var (reason, fix) = node switch
         {
             { IsHeldBack: true } => (
                 ConditionReason.MassSilence,
                 $"Check the network of the manager. If the machine is gone, have its tasks replaced: gantry node declare-lost {node.Name}"
             ),
-            { State: NodeState.Suspected } => (ConditionReason.Suspected, check),
+            { State: NodeState.Suspected } => (ConditionReason.Suspected, Check),
             { State: NodeState.Down } => (
                 ConditionReason.Unreachable,
-                $"{check} To put another machine in its place: gantry node token create --replace {node.Name}"
+                $"{Check} To put another machine in its place: gantry node token create --replace {node.Name}"
             ),
             { State: NodeState.EngineDown } => (ConditionReason.EngineDown, "Start or restart Docker on the node."),
             { State: NodeState.Incompatible } => (
                 ConditionReason.Incompatible,
                 "Install the manager's version of Gantry on the node."
             ),
-            _ => (ConditionReason.NeverConnected, check),
+            _ => (ConditionReason.NeverConnected, Check),
         };
         return Create(node, ConditionType.NodeDown, reason, node.Problem ?? "its worker has not connected", fix) with
         {
@@ -170,6 +165,20 @@ internal static class NodeConditions
             ? ""
             : $" Its largest kept copies of volumes, which 'gantry volume rm NAME --node {node.Name}' removes: {string.Join(", ", largest)}.";
     }
+
+    private static Condition? FindStalledDisk(Node node) =>
+        node is { State: NodeState.Ready, DiskStalledSince: { } since }
+            ? Create(
+                node,
+                ConditionType.DiskStalled,
+                ConditionReason.Overdue,
+                "writes to its data directory hang, so it cannot stop tasks",
+                $"Check the disk, and the kernel's log (dmesg). If it does not recover, switch the machine off, and run: gantry node declare-lost {node.Name}"
+            ) with
+            {
+                Since = since,
+            }
+            : null;
 
     private static Condition? FindFullDisk(Snapshot state, Node node) =>
         !NodeDiskPressureDetector.IsFilling(node)
