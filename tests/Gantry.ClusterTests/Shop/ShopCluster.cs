@@ -30,6 +30,9 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
 
     public LabCluster Cluster => cluster;
 
+    /// <summary>What the compose file of the sample gets for the service <c>db</c>, as a YAML mapping.</summary>
+    public string DatabaseSettings { private get; init; } = "{}";
+
     /// <summary>For files of the test, such as backups.</summary>
     public string Folder => _folder.FullName;
 
@@ -63,7 +66,7 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
         var environment = $"{{environment: {{VERSION: '{version}'}}}}";
         await File.WriteAllTextAsync(
             path,
-            $"services: {{app: {environment}, worker: {environment}, report: {environment}}}",
+            $"services: {{db: {DatabaseSettings}, app: {environment}, worker: {environment}, report: {environment}}}",
             ct
         );
         return await cluster.RunGantryAsync(ct, "deploy", Stack, "-f", GetComposePath(), "-f", path, "--yes");

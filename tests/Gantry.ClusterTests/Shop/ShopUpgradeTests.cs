@@ -15,7 +15,10 @@ public sealed class ShopUpgradeTests
         await using var cluster = await GantryBinary.UseAsync(GantryBinary.Baseline, () =>
             LabCluster.StartAsync(workers: 2, ct, hasOwnBinaries: true)
         );
-        await using var shop = new ShopCluster(cluster);
+        await using var shop = new ShopCluster(cluster)
+        {
+            DatabaseSettings = "{x-gantry: {backup: {schedule: '@yearly', dump: pg_dump -U postgres shop}}}",
+        };
         var backup = await GantryBinary.UseAsync(GantryBinary.Baseline, async () =>
         {
             await shop.OpenAsync(ct);
