@@ -34,8 +34,9 @@ internal interface INodeProcess
 
     /// <summary>Keeps a process ready that answers the DNS queries of containers while this one is stopped or frozen.</summary>
     /// <param name="isNeeded">Whether the node has a network yet.</param>
+    /// <param name="getChange">Returns a task that completes when that may have changed.</param>
     /// <returns>Completes after the cancellation, when that process has taken over.</returns>
-    Task KeepDnsFallbackAsync(NodeId node, Func<bool> isNeeded, CancellationToken stopping);
+    Task KeepDnsFallbackAsync(NodeId node, Func<bool> isNeeded, Func<Task> getChange, CancellationToken stopping);
 
     /// <inheritdoc cref="ContainerExitWatcher.Watch"/>
     void WatchExit(int pid, Action onEnded);

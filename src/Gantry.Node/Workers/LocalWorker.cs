@@ -138,6 +138,7 @@ internal sealed partial class LocalWorker(ServerSettings settings, NodePlatform 
                     platform.Process.KeepDnsFallbackAsync(
                         worker.Identity.Id,
                         () => worker.Routes.Networks.Count > 0,
+                        () => worker.Routes.AppliedChange,
                         _stopping.Token
                     ),
                     Task.Delay(Timeout.InfiniteTimeSpan, platform.Time, _stopping.Token)

@@ -14,7 +14,9 @@ internal static class LocalBridges
 
     /// <returns>Nothing for subnets whose bridge does not exist (yet).</returns>
     public static IReadOnlyList<LocalSubnet> FindInSubnets(IReadOnlyList<IPNetwork> subnets) =>
-        [.. LocalSubnet.ReadAll().Where(c => subnets.Any(s => s.Contains(c.Range.BaseAddress)))];
+        subnets.Count == 0
+            ? []
+            : [.. LocalSubnet.ReadAll().Where(c => subnets.Any(s => s.Contains(c.Range.BaseAddress)))];
 
     /// <returns>This host's address in a range; null if it has none.</returns>
     public static IPAddress? FindHostAddress(IPNetwork range) =>

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Hosting;
 namespace Gantry.Worker.Session;
 
 /// <summary>Tells the node's tasks, routes and mesh when no manager is reachable, so that they decide alone.</summary>
-/// <param name="updateRouting">Called every second, with whether the node is cut off.</param>
+/// <param name="updateRouting">Called regularly with whether the node is cut off: every second while it is.</param>
 internal sealed class ManagerDisconnectMonitor(
     ManagerContactTracker contact,
     NodeTaskReconciler tasks,
@@ -19,6 +19,10 @@ internal sealed class ManagerDisconnectMonitor(
         using var timer = new PeriodicTimer(PollInterval, time);
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
+            // A node that has just had contact cannot be cut off at the next second.
+            var period = contact.Silence + PollInterval <= 2 * contact.HeartbeatEvery ? 2 * PollInterval : PollInterval;
+            if (period != timer.Period)
+                timer.Period = period;
             if (contact.IsCutOff)
                 await tasks.PostAsync(
                     new NodeTaskReconcilerMessage.ManagerUnreachable(contact.TotalSilence),

@@ -12,12 +12,13 @@ internal sealed partial class DnsFallbackSupervisor(string[] arguments, TimeProv
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
 
     /// <inheritdoc cref="NodeProcess.KeepDnsFallbackAsync"/>
-    public async Task RunAsync(Func<bool> isNeeded, CancellationToken stopping)
+    public async Task RunAsync(Func<bool> isNeeded, Func<Task> getChange, CancellationToken stopping)
     {
         while (!stopping.IsCancellationRequested)
         {
+            var change = getChange();
             if (!isNeeded())
-                await DelayAsync(DnsFallback.Interval, stopping);
+                await change.WaitAsync(stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             try
             {
                 if (isNeeded())

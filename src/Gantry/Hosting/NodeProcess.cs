@@ -129,12 +129,17 @@ internal sealed partial class NodeProcess(ServerSettings settings, CliEnvironmen
     public IDisposable StartPauseWatchdog(IReadOnlyList<string> containers, TimeSpan timeout) =>
         PauseWatchdog.Start(settings.Engine, containers, timeout);
 
-    public Task KeepDnsFallbackAsync(NodeId node, Func<bool> isNeeded, CancellationToken stopping) =>
+    public Task KeepDnsFallbackAsync(
+        NodeId node,
+        Func<bool> isNeeded,
+        Func<Task> getChange,
+        CancellationToken stopping
+    ) =>
         new DnsFallbackSupervisor(
             [DnsFallback.Argument, settings.DataDirectory, WorkerSocket.GetPath(settings.SocketPath), $"{node}"],
             _time,
             _logs.CreateLogger<DnsFallbackSupervisor>()
-        ).RunAsync(isNeeded, stopping);
+        ).RunAsync(isNeeded, getChange, stopping);
 
     public void WatchExit(int pid, Action onEnded) => _exits.Watch(pid, onEnded);
 

@@ -64,8 +64,12 @@ internal sealed class SimulatedProcess(
         );
 
     // A simulated node that is killed still stops in order, and so ends its pauses.
-    public Task KeepDnsFallbackAsync(NodeId node, Func<bool> isNeeded, CancellationToken stopping) =>
-        Task.CompletedTask;
+    public Task KeepDnsFallbackAsync(
+        NodeId node,
+        Func<bool> isNeeded,
+        Func<Task> getChange,
+        CancellationToken stopping
+    ) => Task.CompletedTask;
 
     public IDisposable? StartPauseWatchdog(IReadOnlyList<string> containers, TimeSpan timeout) => null;
 
