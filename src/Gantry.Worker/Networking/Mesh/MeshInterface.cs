@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Gantry.Model.Networks;
@@ -257,7 +256,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key, TimeProvider
     {
         var path = Math.Clamp(_addresses.Select(GetPathMtu).Min() ?? DefaultMtu, MinMtu, DefaultMtu);
         MaxMtu = Math.Min(path - Overhead, config.MaxMtu);
-        if (MaxMtu != _appliedMaxMtu && await ReadMtuAsync(name, ct) > MaxMtu)
+        if (MaxMtu != _appliedMaxMtu && ReadMtu(name) > MaxMtu)
             await SetMtuAsync(MaxMtu, ct);
         _appliedMaxMtu = MaxMtu;
     }
@@ -318,11 +317,8 @@ internal sealed class MeshInterface(string name, WireGuardKey? key, TimeProvider
 
     /// <summary>The largest packet that an interface sends, in bytes.</summary>
     /// <exception cref="NetworkingException">There is no such interface.</exception>
-    public static async Task<int> ReadMtuAsync(string device, CancellationToken ct)
-    {
-        var link = (await RunAsync(["-o", "link", "show", "dev", device], ct)).Split(' ');
-        return int.Parse(link[Array.IndexOf(link, "mtu") + 1], CultureInfo.InvariantCulture);
-    }
+    public static int ReadMtu(string device) =>
+        InterfaceMtuReader.Read(device) ?? throw new NetworkingException($"The interface {device} does not exist.");
 
     /// <summary>Runs the command <c>ip</c>.</summary>
     /// <returns>The tool's output.</returns>

@@ -33,7 +33,7 @@ internal sealed class MeshMtuSearch(IMeshInterface link, TimeProvider time)
     ) => await Task.WhenAll(peers.Select(peer => ProbeAsync(mesh, peer, ct)));
 
     /// <summary>Lowers the MTU if a peer drops large packets, and tries a higher one from time to time.</summary>
-    /// <param name="peers">All peers, after they were probed.</param>
+    /// <param name="peers">All peers, with the results of those that were probed.</param>
     /// <returns>The new MTU; null if it is unchanged.</returns>
     public async Task<int?> AdjustAsync(AppliedMeshConfig mesh, IReadOnlyList<MeshPeer> peers, CancellationToken ct)
     {

@@ -24,7 +24,7 @@ internal static class MeshPeerReader
             .Select(line => line.Split('\t'))
             .Where(fields => fields.Length > 6)
             .ToDictionary(fields => fields[0]);
-        var mtu = await MeshInterface.ReadMtuAsync(appliedMesh.Interface, ct);
+        var mtu = MeshInterface.ReadMtu(appliedMesh.Interface);
         return
         [
             .. appliedMesh.Plan.Others.Select(node =>

@@ -28,12 +28,12 @@ internal sealed partial class MeshReconciler(
     private static readonly TimeSpan RepairInterval = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ChangeSignal _changed = new();
     private readonly ChangeSignal _settled = new();
     private readonly SilentPeerDetector _peers = new();
     private readonly MeshPeerSampler _sampler = new();
+    private readonly SuspectedPeerTracker _suspects = new(link, time);
     private readonly MeshMtuSearch _mtu = new(link, time);
     private volatile AssignedMesh? _assigned;
     private (AssignedMesh Mesh, Func<string> GetAddress)? _restored;
@@ -41,8 +41,6 @@ internal sealed partial class MeshReconciler(
     private IReadOnlyList<string> _foreign = [];
     private volatile AppliedMeshConfig? _appliedMesh;
     private volatile string? _problem;
-    private volatile IReadOnlyList<string> _suspected = [];
-    private bool _wereAllPeersWell;
     private bool _hasStayedOut;
 
     /// <summary>Null while there are no other nodes, or none can be reached.</summary>
@@ -101,19 +99,12 @@ internal sealed partial class MeshReconciler(
     public async Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(CancellationToken ct) =>
         _appliedMesh is { } mesh ? await _mtu.ProbeAsync(mesh, await link.ReadPeersAsync(mesh, ct), ct) : [];
 
-    /// <summary>Pings the other nodes, and avoids those that do not answer, until the next call. Takes up to a second.</summary>
+    /// <summary>Pings other nodes, and avoids those that do not answer. Takes up to a second.</summary>
     /// <param name="isCutOff">If false, no node is suspected: a manager withdraws the containers of a dead one.</param>
     public async Task SuspectPeersAsync(bool isCutOff, CancellationToken ct)
     {
-        var peers = isCutOff && _appliedMesh is { } mesh ? mesh.Plan.Others : [];
-        var answers = await Task.WhenAll(
-            peers.Select(peer => link.PingAsync(peer, MeshPeerReader.SmallPacketBytes, PingTimeout, ct))
-        );
-        var suspected = peers.Where((_, index) => answers[index] is null).Select(peer => peer.Name).ToList();
-        if (suspected.SequenceEqual(_suspected))
-            return;
-        _suspected = suspected;
-        _changed.Raise();
+        if (await _suspects.CheckAsync(isCutOff && _appliedMesh is { } mesh ? mesh.Plan.Others : [], ct))
+            _changed.Raise();
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -149,21 +140,20 @@ internal sealed partial class MeshReconciler(
     private async Task CheckPeersAsync(AppliedMeshConfig mesh, CancellationToken ct)
     {
         var peers = await link.ReadPeersAsync(mesh, ct);
-        if (
-            _sampler.Select(peers) is { } sample
-            && _wereAllPeersWell
-            && (await _mtu.ProbeAsync(mesh, sample, ct)).All(IsWell)
-        )
-            return;
-        peers = await _mtu.ProbeAsync(mesh, peers, ct);
-        _wereAllPeersWell = peers.All(IsWell);
-        _peers.Record(peers);
-        if (await _mtu.AdjustAsync(mesh, peers, ct) is { } mtu)
+        var probed = await _mtu.ProbeAsync(mesh, _sampler.Select(peers), ct);
+
+        // If none answers, the fault may be here, and the manager must soon know whether it affects most nodes.
+        if (probed.All(peer => peer.RoundTripMilliseconds is null))
+            probed =
+            [
+                .. probed,
+                .. await _mtu.ProbeAsync(mesh, peers.ExceptBy(probed.Select(peer => peer.Node), peer => peer.Node), ct),
+            ];
+        _sampler.Record(probed);
+        _peers.Record([.. probed.OrderBy(peer => peer.Node, StringComparer.Ordinal)]);
+        if (await _mtu.AdjustAsync(mesh, [.. probed.UnionBy(peers, peer => peer.Node)], ct) is { } mtu)
             LogMtuChanged(mtu);
     }
-
-    private bool IsWell(MeshPeer peer) =>
-        peer is { RoundTripMilliseconds: not null, DropsLargePackets: false } && peer.Mtu == link.MaxMtu;
 
     private async Task ReconcileAsync(CancellationToken stoppingToken)
     {
@@ -220,7 +210,7 @@ internal sealed partial class MeshReconciler(
                     : desired with
                     {
                         SilentPeers = _peers.Silent,
-                        SuspectedPeers = _suspected,
+                        SuspectedPeers = _suspects.Suspected,
                     }
             );
             (_applied, _foreign, _problem) = (mesh, foreign, null);

@@ -12,14 +12,26 @@ public sealed class MeshPeerSamplerTests
     ];
 
     [Fact]
-    public void All_peers_are_pinged_when_one_is_new_and_then_each_in_turn()
+    public void Peers_are_pinged_when_they_are_new_and_then_each_in_turn()
     {
-        Assert.Null(_sampler.Select(_peers));
+        Assert.Equal(_peers, _sampler.Select(_peers));
 
-        var rounds = Enumerable.Range(0, 13).Select(_ => _sampler.Select(_peers)!).ToList();
+        var rounds = Enumerable.Range(0, 13).Select(_ => _sampler.Select(_peers)).ToList();
 
         Assert.All(rounds, round => Assert.Equal(4, round.Count));
         Assert.Empty(_peers.Except(rounds.SelectMany(round => round)));
+    }
+
+    [Fact]
+    public void One_dead_peer_adds_one_ping_to_a_round()
+    {
+        _sampler.Record(
+            _sampler.Select(_peers).Select(peer => peer == _peers[20] ? peer : peer with { RoundTripMilliseconds = 1 })
+        );
+
+        var round = _sampler.Select(_peers);
+
+        Assert.Equal((5, true), (round.Count, round.Contains(_peers[20])));
     }
 
     [Theory]
@@ -31,6 +43,6 @@ public sealed class MeshPeerSamplerTests
         _sampler.Select(_peers);
         _peers[20] = _peers[20] with { SentBytes = sent, ReceivedBytes = received };
 
-        Assert.Equal(isPinged, _sampler.Select(_peers)!.Contains(_peers[20]));
+        Assert.Equal(isPinged, _sampler.Select(_peers).Contains(_peers[20]));
     }
 }
