@@ -116,12 +116,6 @@ public static class HostPrivilegeDetector
             yield return Privilege.Create(PrivilegeField.Runtime, runtime);
         if (container.CgroupParent is { } parent)
             yield return Privilege.Create(PrivilegeField.CgroupParent, parent);
-
-        // When memory runs out, the kernel would kill the containers of others, or the engine.
-        if (container.Memory is { OomKillDisable: true })
-            yield return Privilege.Create(PrivilegeField.OomKillDisable, "true");
-        if (container.Memory is { OomScoreAdj: < 0 and var score })
-            yield return Privilege.Create(PrivilegeField.OomScoreAdj, $"{score}");
         if (container.PreStart.Any(step => step.Process.Privileged))
             yield return Privilege.Create(PrivilegeField.PreStartPrivileged, "true");
         if (container.PostStart.Any(h => h.Privileged))

@@ -32,8 +32,6 @@ public sealed class PrivilegeField
     public static readonly PrivilegeField NetworksDriver = new("networks.driver");
     public static readonly PrivilegeField NetworksExisting = new("networks.existing");
     public static readonly PrivilegeField NetworksSubnet = new("networks.subnet");
-    public static readonly PrivilegeField OomKillDisable = new("oom_kill_disable");
-    public static readonly PrivilegeField OomScoreAdj = new("oom_score_adj");
     public static readonly PrivilegeField Pid = new("pid");
     public static readonly PrivilegeField PostStartPrivileged = new("post_start.privileged");
     public static readonly PrivilegeField PreStartPrivileged = new("pre_start.privileged");

@@ -120,8 +120,6 @@ public sealed class StackHostPrivilegeDetectorTests
             { Web("device_cgroup_rules: ['b *:* rwm']"), "services.web.device_cgroup_rules: b *:* rwm" },
             { Web("sysctls: {kernel.shmmax: 1}"), "services.web.sysctls: kernel.shmmax" },
             { Web("cgroup_parent: /x"), "services.web.cgroup_parent: /x" },
-            { Web("oom_score_adj: -500"), "services.web.oom_score_adj: -500" },
-            { Web("oom_kill_disable: true"), "services.web.oom_kill_disable: true" },
             { Web("runtime: other"), "services.web.runtime: other" },
             { Web("pre_start: [{command: ['x'], privileged: true}]"), "services.web.pre_start.privileged: true" },
             { Web("use_api_socket: true"), "/var/run/docker.sock" },
