@@ -2,14 +2,18 @@ using System.IO.Pipelines;
 using Gantry.Manager.NodeCalls;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
+using Gantry.Model.Threading;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Upgrades;
 
 /// <summary>Copies a new binary to workers.</summary>
-internal sealed class NodeUpgradeClient(NodeClient nodeClient)
+internal sealed class NodeUpgradeClient(NodeClient nodeClient, TimeProvider time)
 {
     private const int BlockBytes = 128 * 1024;
+
+    /// <summary>A client that was suspended must not keep others from uploading.</summary>
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>Copies a binary to all nodes at once, so that the manager need not store it.</summary>
     /// <returns>The result of each node. A lost connection is a problem of that node.</returns>
@@ -22,7 +26,7 @@ internal sealed class NodeUpgradeClient(NodeClient nodeClient)
         try
         {
             var block = new byte[BlockBytes];
-            while (await binary.ReadAsync(block, ct) is > 0 and var count)
+            while (await ReadAsync(binary, block, ct) is > 0 and var count)
                 await Task.WhenAll(
                     copies.Select(copy => copy.Pipe.Writer.WriteAsync(block.AsMemory(0, count), ct).AsTask())
                 );
@@ -35,6 +39,23 @@ internal sealed class NodeUpgradeClient(NodeClient nodeClient)
 
         copies.ForEach(copy => copy.Pipe.Writer.Complete());
         return await results;
+    }
+
+    private async Task<int> ReadAsync(Stream binary, byte[] block, CancellationToken ct)
+    {
+        try
+        {
+            return await TimeoutRunner.RunAsync(
+                ReadTimeout,
+                time,
+                token => binary.ReadAsync(block, token).AsTask(),
+                ct
+            );
+        }
+        catch (TimeoutException ex)
+        {
+            throw new IOException("The client has sent nothing for a minute.", ex);
+        }
     }
 
     private async Task<NodeUpgradeResult> SendAsync(Node node, PipeReader binary, CancellationToken ct)
