@@ -37,6 +37,7 @@ internal sealed class HttpsManagerClient(
     private TaskCompletionSource _behind = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile LeaderRoute _route = new(credentials.Managers[0]);
     private volatile bool _hasMetFollower;
+    private bool _hasRelayFailed;
     private volatile bool _hasUnsavedChanges;
     private long _epoch = folder.ReadEpoch();
 
@@ -53,6 +54,11 @@ internal sealed class HttpsManagerClient(
     public async Task<WorkerHelloResponse> RegisterAsync(WorkerHello hello, CancellationToken ct)
     {
         await SelectLeaderAsync(ct);
+
+        // The leader may only be slow, and a follower that is not upgraded yet has no relay.
+        if (_hasRelayFailed)
+            _route = _route with { Relay = null };
+        _hasRelayFailed = false;
         var main = Dial();
         try
         {
@@ -78,7 +84,7 @@ internal sealed class HttpsManagerClient(
                     CloseConnections();
             }
 
-            _hasMetFollower = ex.IsNotLeader;
+            (_hasMetFollower, _hasRelayFailed) = (ex.IsNotLeader, _route.Relay is not null);
             SelectNextAddress();
             throw;
         }
