@@ -146,6 +146,7 @@ internal sealed partial class WorkerSession(
             [ReportAsync(session.Token)] = "reporting tasks",
             [RunHeartbeatLoopAsync(session.Token)] = "heartbeats",
             [ReportNodeAsync(session.Token)] = "reporting the node",
+            [WatchInventoryAsync(session.Token)] = "watching networks and volumes",
             [RemoveVolumesAsync(session.Token)] = "removing volumes",
         };
         var first = await Task.WhenAny(parts.Keys);
@@ -326,6 +327,30 @@ internal sealed partial class WorkerSession(
             SilentPeers = mesh.Link?.SilentPeers ?? [],
         };
         return _sendsInventory ? await statusCollector.AddInventoryAsync(report, mesh.Assigned, ct) : report;
+    }
+
+    // A deploy may follow at once that needs a volume which a user has created by hand.
+    private async Task WatchInventoryAsync(CancellationToken ct)
+    {
+        var filter = EngineObjectFilter
+            .None.With("type", "network")
+            .With("type", "volume")
+            .With("event", "create")
+            .With("event", "destroy");
+        while (true)
+        {
+            try
+            {
+                await foreach (var _ in context.Engine.WatchEventsAsync(filter, since: null, ct))
+                    RecordActivity();
+            }
+            catch (EngineException)
+            {
+                // The engine's state is reported elsewhere, and each report of the load finds the changes too.
+            }
+
+            await Task.Delay(UsageInterval, time, ct);
+        }
     }
 
     // Each check lists the engine's networks and volumes, which is most of the work of an idle node.
