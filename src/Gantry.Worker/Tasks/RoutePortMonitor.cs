@@ -10,7 +10,7 @@ internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider t
     private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(10);
 
     private long? _closedSince;
-    private bool _hasOpened;
+    private int? _openedPort;
 
     /// <summary>When to check again: after a tenth of the wait so far. Null if the port was not closed.</summary>
     public TimeSpan? Interval =>
@@ -23,9 +23,18 @@ internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider t
     /// <returns>Whether the container runs, and has not listened yet.</returns>
     public bool CheckClosed(AssignedTask task, ObservedTaskContainer container)
     {
-        var isUnknown = !_hasOpened && task.RoutePort is not null && container.Phase == ContainerPhase.Running;
-        _hasOpened |= isUnknown && context.IsListening(container.Pid, task.RoutePort);
-        _closedSince = isUnknown && !_hasOpened ? _closedSince ?? time.GetTimestamp() : null;
+        if (HasOtherMainPort(task))
+            _openedPort = null;
+        var isUnknown = _openedPort is null && task.RoutePort is not null && container.Phase == ContainerPhase.Running;
+        if (isUnknown && context.IsListening(container.Pid, task.RoutePort))
+            _openedPort = task.RoutePort;
+        _closedSince = isUnknown && _openedPort is null ? _closedSince ?? time.GetTimestamp() : null;
         return _closedSince is not null;
     }
+
+    // A port that the service has given up still counts: the task serves it until its replacement listens on the new one.
+    private bool HasOtherMainPort(AssignedTask task) =>
+        _openedPort is { } opened
+        && opened != task.RoutePort
+        && task.RestartRules?.ServedPorts?.Contains(opened) == true;
 }

@@ -41,7 +41,7 @@ internal sealed partial class TaskRunner(
         isAdopted: container is { Phase: ContainerPhase.Running }
     );
     private readonly ClientAttachGate _client = new(time);
-    private readonly RoutePortMonitor _port = new(context, time);
+    private RoutePortMonitor _port = new(context, time);
     private volatile AssignedTask _desired = task;
     private volatile bool _isStale = container is not null and not { Phase: ContainerPhase.Created };
     private volatile bool _isProcessUnsure;
@@ -317,6 +317,7 @@ internal sealed partial class TaskRunner(
         _restarter.RecordRestart(_desired);
         _observed = _observed with { LocalRestarts = _restarter.Status };
         _probes = new TaskHealthMonitor(context.Probes, time, isAdopted: false) { HasStarted = _observed.AnswersHttp };
+        _port = new RoutePortMonitor(context, time);
         (_isStarted, _isExitReported, _needsPostStart) = (false, false, true);
         (_lastOutput, _watchedPid, _endedPid) = (null, 0, 0);
     }

@@ -95,6 +95,25 @@ public sealed class RoutePortTests
         Assert.Equal("slow", Assert.Single(cluster["one"].GetBackends(8080))?.GetVariable("VERSION"));
     }
 
+    [Fact]
+    public async Task A_published_port_avoids_a_restarted_container_until_it_listens_again()
+    {
+        await using var cluster = await StartAsync();
+        await cluster.DeployAsync(
+            "shop",
+            "services: {web: {image: 'sim:runs', ports: ['8080:80'], environment: {VERSION: slow}, deploy: {replicas: 2}}}"
+        );
+        cluster["one"].Kernel.ClosedProcesses.Clear();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        var containers = cluster.RunningContainers();
+
+        containers[0].Exit(1);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(2, cluster.RunningContainers().Count);
+        Assert.Equal(containers[1].Id, Assert.Single(cluster["one"].GetBackends(8080))?.Id);
+    }
+
     private static async Task<TestCluster> StartAsync()
     {
         var cluster = await TestCluster.StartAsync();
