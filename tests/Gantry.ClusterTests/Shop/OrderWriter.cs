@@ -69,7 +69,10 @@ internal sealed class OrderWriter : IAsyncDisposable
             }
             catch (Exception ex) when (ex is HttpRequestException or TaskCanceledException)
             {
-                (LastFailure, Failures) = (ex.Message, Failures + 1);
+                (LastFailure, Failures) = (
+                    $"{TimeProvider.System.GetUtcNow():HH:mm:ss.fff} {ex.Message} {ex.InnerException?.Message}",
+                    Failures + 1
+                );
             }
 
             await Task.Delay(Pause, TimeProvider.System, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -42,6 +42,9 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
     /// <summary>How many orders have got no answer or an error.</summary>
     public int FailedOrders => _writers.Sum(writer => writer.Failures);
 
+    /// <summary>Why the last order of each customer has failed.</summary>
+    public string LastFailures => string.Join("; ", _writers.Select(w => w.LastFailure));
+
     public static bool IsDatabase(ClusterContainer container) => container.Slot == $"{Stack}_db.1";
 
     /// <summary>Deploys the sample as its README says, and starts a customer for the ingress of each worker.</summary>
@@ -91,7 +94,7 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
         var desired = _writers.ToDictionary(w => w, w => w.Acknowledged.Count + 3);
         await WaitAsync(
             _ => Task.FromResult(_writers.All(w => w.Acknowledged.Count >= desired[w])),
-            () => $"orders succeed again, instead of: {string.Join("; ", _writers.Select(w => w.LastFailure))}",
+            () => $"orders succeed again, instead of: {LastFailures}",
             ct
         );
     }

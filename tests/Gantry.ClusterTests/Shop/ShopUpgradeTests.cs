@@ -33,7 +33,10 @@ public sealed class ShopUpgradeTests
         foreach (var machine in cluster.Lab.Machines)
             await machine.Network.RunAsync(ct, "cmp", GantryBinary.Path, machine.Network.Binary!);
         Assert.Equal(containers, ListContainers(cluster));
-        Assert.Equal(failures, shop.FailedOrders);
+        Assert.True(
+            failures == shop.FailedOrders,
+            await cluster.FormatDiagnosticsAsync($"orders have failed: {shop.LastFailures}")
+        );
         Assert.Contains(backup, await shop.RunAsync(ct, "backup", "ls"), StringComparison.Ordinal);
 
         (await shop.DeployAsync("2", ct)).ExpectSuccess();
