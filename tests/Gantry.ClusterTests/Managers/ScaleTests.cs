@@ -136,7 +136,8 @@ public sealed class ScaleTests
             await File.WriteAllTextAsync(done, "", Ct);
         }
 
-        Assert.All(await Task.WhenAll(clients), lost => Assert.Equal("", lost.ExpectSuccess().Output));
+        var lost = string.Concat((await Task.WhenAll(clients)).Select(client => client.ExpectSuccess().Output));
+        Assert.True(lost.Length == 0, cluster.Describe($"requests were lost:\n{lost}"));
     }
 
     private static Task WaitForNodesAsync(ManagerCluster cluster, ManagerNode admin) =>
