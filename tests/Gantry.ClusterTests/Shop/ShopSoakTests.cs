@@ -11,6 +11,9 @@ namespace Gantry.ClusterTests.Shop;
 [Trait(Tier.Name, Tier.Release)]
 public sealed class ShopSoakTests
 {
+    // The runner changes to the folder of the assembly.
+    private static string ReportPath => Path.GetFullPath("../../../artifacts/soak.md", ShopCluster.ComposePath);
+
     [Fact]
     public async Task Hours_of_releases_and_faults_lose_no_order()
     {
@@ -39,7 +42,7 @@ public sealed class ShopSoakTests
             Assert.Null(sampler.Overlap);
             await charts.SampleAsync(ct);
             await File.WriteAllTextAsync(
-                "artifacts/soak.md",
+                ReportPath,
                 $"""
                 # Soak
 
