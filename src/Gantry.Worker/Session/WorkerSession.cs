@@ -353,7 +353,7 @@ internal sealed partial class WorkerSession(
         }
     }
 
-    // Each check lists the engine's networks and volumes, which is most of the work of an idle node.
+    // Each check lists the engine's networks and volumes, so a quiet node checks less often.
     private Task WaitForNextCheckAsync(long reportedAt, CancellationToken ct)
     {
         var (activity, earliest) = (_activity.Next, Task.Delay(PollInterval, time, ct));
