@@ -209,12 +209,7 @@ internal sealed class SimulatedWorker : IAsyncDisposable
             await Task.Delay(ReportInterval, _time, ct);
             while (_reports.Reader.TryRead(out var report))
                 _unsaid.Add(report);
-            await manager.PostAsync(
-                Path("reports"),
-                new TaskStatusReport(_credentials.Id, _term, _unsaid),
-                timeout: null,
-                ct
-            );
+            await manager.PostAsync(Path("reports"), new TaskStatusReport(_credentials.Id, _term, _unsaid), ct);
             _unsaid.Clear();
         }
     }

@@ -10,6 +10,8 @@ internal sealed class ManagerContactTracker(TimeProvider time)
     /// <summary>How long a node that has booted tries to reach a manager before it starts what it ran.</summary>
     public static readonly TimeSpan BootTimeout = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan MinResponseTimeout = TimeSpan.FromSeconds(5);
+
     private readonly long _startedAt = time.GetTimestamp();
     private volatile bool _hasHadContact;
     private long _lastContactAt = time.GetTimestamp();
@@ -24,6 +26,10 @@ internal sealed class ManagerContactTracker(TimeProvider time)
         get => new(Volatile.Read(ref _intervalTicks));
         set => Volatile.Write(ref _intervalTicks, value.Ticks);
     }
+
+    /// <summary>How long a manager may be silent before its connection is replaced: two heartbeats, and at least 5 s.</summary>
+    public TimeSpan ResponseTimeout =>
+        2 * HeartbeatEvery > MinResponseTimeout ? 2 * HeartbeatEvery : MinResponseTimeout;
 
     public TimeSpan Silence => time.GetElapsedTime(Volatile.Read(ref _lastContactAt));
 

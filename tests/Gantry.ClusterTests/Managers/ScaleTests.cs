@@ -36,7 +36,7 @@ public sealed class ScaleTests
         // All machines share the processor, so that a busy one delays the heartbeats of all others.
         admin.Variables["GANTRY_ELECTION_TIMEOUT"] = "5s";
         await cluster.FoundAsync();
-        await cluster.RunAsync(admin, "gantry cluster update --suspect-after 30s --down-after 60s");
+        await cluster.RunAsync(admin, "gantry cluster update --heartbeat 10s --suspect-after 30s --down-after 60s");
         Report("joining");
         foreach (var node in nodes.Skip(1))
             node.Start();

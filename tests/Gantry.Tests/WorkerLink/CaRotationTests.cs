@@ -103,12 +103,12 @@ public sealed class CaRotationTests
         var node = await rig.JoinClusterAsync();
         await rig.RotateAsync();
         var open = rig.Connect(node.Certificate);
-        await open.PostAsync($"/v1/link/{node.Id}/hello", JoinTests.Hello(node), null, Ct);
+        await open.PostAsync($"/v1/link/{node.Id}/hello", JoinTests.Hello(node), Ct);
 
         await rig.RotateAsync(finish: true);
 
         var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
-            open.PostAsync($"/v1/link/{node.Id}/hello", JoinTests.Hello(node), null, Ct)
+            open.PostAsync($"/v1/link/{node.Id}/hello", JoinTests.Hello(node), Ct)
         );
         Assert.True(rejected.IsRefused);
         Assert.Contains("issued by a CA that has been replaced", rejected.Message, StringComparison.Ordinal);
@@ -219,7 +219,7 @@ public sealed class CaRotationTests
         await managerClient.RenewAsync(Ct);
         await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
 
-        await rig.Connect(node.Certificate).PostAsync($"/v1/link/{node.Id}/hello", JoinTests.Hello(node), null, Ct);
+        await rig.Connect(node.Certificate).PostAsync($"/v1/link/{node.Id}/hello", JoinTests.Hello(node), Ct);
 
         Assert.Equal(rig.Authority.Fingerprint, rig.Store.Current.Find(node.Id)!.Authority);
     }

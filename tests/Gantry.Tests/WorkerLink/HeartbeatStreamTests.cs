@@ -175,6 +175,32 @@ public sealed class HeartbeatStreamTests
         );
     }
 
+    [Fact]
+    public async Task With_a_long_heartbeat_interval_a_response_may_be_late_by_one_interval()
+    {
+        var time = new ManualTime();
+        using var connection = new ManagerConnection(new Uri("https://manager"), new SocketsHttpHandler(), time);
+        var (near, far) = Line();
+        await using var manager = far;
+        using var heartbeats = new HeartbeatStream(connection, near, time);
+        var interval = TimeSpan.FromSeconds(10);
+        await far.WriteAsync(JsonWithoutDefaults.WriteBytes(new HeartbeatResponse { HeartbeatEvery = interval }), Ct);
+        await far.WriteAsync("\n"u8.ToArray(), Ct);
+        await heartbeats.SendHeartbeatAsync(new Heartbeat(1, 1), Ct);
+        time.Advance(interval);
+        var beat = heartbeats.SendHeartbeatAsync(new Heartbeat(1, 1), Ct);
+
+        for (var second = 0; second < 10; second++)
+        {
+            while (time.Waiting == 0 && !beat.IsCompleted)
+                await Task.Yield();
+            Assert.False(beat.IsCompleted);
+            await AdvanceAsync(time);
+        }
+
+        await Assert.ThrowsAsync<WorkerConnectionException>(() => beat);
+    }
+
     // Advances the clock once the heartbeat is waiting for its response.
     private static async Task AdvanceAsync(ManualTime time)
     {
@@ -193,7 +219,7 @@ public sealed class HeartbeatStreamTests
     }
 
     private static Task HelloAsync(LinkRig rig, NodeCredentials node) =>
-        rig.Connect(node.Certificate).PostAsync($"/v1/link/{node.Id}/hello", JoinTests.Hello(node), null, Ct);
+        rig.Connect(node.Certificate).PostAsync($"/v1/link/{node.Id}/hello", JoinTests.Hello(node), Ct);
 
     private static async Task<HeartbeatStream> OpenAsync(LinkRig rig, NodeCredentials node, TimeProvider time)
     {

@@ -222,7 +222,7 @@ public sealed class NodeCertificateTests
         var (one, other) = (await rig.JoinClusterAsync("one"), await rig.JoinClusterAsync("other"));
 
         var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
-            rig.Connect(one.Certificate).PostAsync($"/v1/link/{one.Id}/hello", JoinTests.Hello(other), null, Ct)
+            rig.Connect(one.Certificate).PostAsync($"/v1/link/{one.Id}/hello", JoinTests.Hello(other), Ct)
         );
 
         Assert.True(rejected.IsRefused);
@@ -260,7 +260,7 @@ public sealed class NodeCertificateTests
                 )),
             ]
         );
-        await rig.Connect(one.Certificate).PostAsync($"/v1/link/{one.Id}/reports", report, null, Ct);
+        await rig.Connect(one.Certificate).PostAsync($"/v1/link/{one.Id}/reports", report, Ct);
 
         Assert.Equal(
             (TaskState.Failed, TaskState.Pending, TaskState.Assigned),
@@ -375,7 +375,6 @@ public sealed class NodeCertificateTests
                 await connection.PostAsync(
                     $"/v1/link/{loud.Id}/tell",
                     new NodeReport(loud.Id, ReportedNodeProperties.Unknown, NodeResourceUsage.None, null),
-                    null,
                     Ct
                 );
         });
@@ -388,7 +387,6 @@ public sealed class NodeCertificateTests
         await connection.PostAsync(
             $"/v1/link/{loud.Id}/tell",
             new NodeReport(loud.Id, ReportedNodeProperties.Unknown, NodeResourceUsage.None, null),
-            null,
             Ct
         );
     }
@@ -406,7 +404,6 @@ public sealed class NodeCertificateTests
                 await connection.PostAsync(
                     $"/v1/link/{one.Id}/tell",
                     new NodeReport(one.Id, ReportedNodeProperties.Unknown, NodeResourceUsage.None, null),
-                    null,
                     Ct
                 );
         });
@@ -449,7 +446,6 @@ public sealed class NodeCertificateTests
                     1,
                     [new ReportedTaskStatus(task.Id, new ObservedTaskStatus(TaskState.Assigned, now))]
                 ),
-                null,
                 Ct
             );
 

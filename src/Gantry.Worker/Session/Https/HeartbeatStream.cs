@@ -11,12 +11,13 @@ namespace Gantry.Worker.Session.Https;
 /// </summary>
 internal sealed class HeartbeatStream(ManagerConnection connection, Stream stream, TimeProvider time) : IDisposable
 {
-    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ResendDelay = TimeSpan.FromSeconds(1);
 
     private readonly PipeReader _answers = PipeReader.Create(stream, new StreamPipeReaderOptions(bufferSize: 512));
     private Task<HeartbeatResponse>? _next;
     private int _unanswered;
+
+    private TimeSpan ResponseTimeout => connection.Contact.ResponseTimeout;
 
     public ManagerConnection Over => connection;
 
@@ -91,6 +92,8 @@ internal sealed class HeartbeatStream(ManagerConnection connection, Stream strea
         {
             HeartbeatEvery = response.HeartbeatEvery ?? Said.HeartbeatEvery,
         };
+        if (response.HeartbeatEvery is { } interval)
+            connection.Contact.HeartbeatEvery = interval;
     }
 
     private async Task<HeartbeatResponse> ReadAsync(CancellationToken ct)

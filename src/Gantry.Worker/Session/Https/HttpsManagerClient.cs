@@ -6,6 +6,7 @@ using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
 using Gantry.Wire;
+using Gantry.Worker.Tasks;
 
 namespace Gantry.Worker.Session.Https;
 
@@ -38,6 +39,7 @@ internal sealed class HttpsManagerClient(
     private volatile LeaderRoute _route = new(credentials.Managers[0]);
     private volatile bool _hasMetFollower;
     private bool _hasRelayFailed;
+    private TimeSpan _heartbeatEvery = ManagerContactTracker.DefaultHeartbeatInterval;
     private volatile bool _hasUnsavedChanges;
     private long _epoch = folder.ReadEpoch();
 
@@ -134,7 +136,7 @@ internal sealed class HttpsManagerClient(
     }
 
     public Task ReportAsync(TaskStatusReport report, CancellationToken ct) =>
-        Main.PostAsync(BuildPath(report.NodeId, "reports"), report, timeout: null, ct);
+        Main.PostAsync(BuildPath(report.NodeId, "reports"), report, ct);
 
     /// <summary>Tells the manager that this worker stops. Call it after the session has ended.</summary>
     /// <exception cref="WorkerConnectionException">The manager cannot be reached.</exception>
@@ -149,6 +151,7 @@ internal sealed class HttpsManagerClient(
     {
         var heartbeats = await GetHeartbeatStreamAsync(node, ct);
         await heartbeats.SendHeartbeatAsync(heartbeat, ct);
+        _heartbeatEvery = heartbeats.Over.Contact.HeartbeatEvery;
         if (_hasUnsavedChanges)
             SaveOrDefer(SaveDeferred);
         var known = Credentials;
@@ -164,7 +167,7 @@ internal sealed class HttpsManagerClient(
     public Task WaitForCaChangeAsync() => Volatile.Read(ref _behind).Task;
 
     public Task ReportAsync(NodeReport report, CancellationToken ct) =>
-        Main.PostAsync(BuildPath(report.NodeId, "tell"), report, timeout: null, ct);
+        Main.PostAsync(BuildPath(report.NodeId, "tell"), report, ct);
 
     public Task<RegistryLogin?> GetRegistryLoginAsync(
         NodeId node,
@@ -338,7 +341,9 @@ internal sealed class HttpsManagerClient(
     private ManagerConnection Connect()
     {
         var route = _route;
-        return GetDialer(route).Connect(route.Address, Credentials);
+        var connection = GetDialer(route).Connect(route.Address, Credentials);
+        connection.Contact.HeartbeatEvery = _heartbeatEvery;
+        return connection;
     }
 
     private ManagerDialer GetDialer(LeaderRoute route) =>

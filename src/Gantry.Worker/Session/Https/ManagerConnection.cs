@@ -14,8 +14,11 @@ namespace Gantry.Worker.Session.Https;
 /// </summary>
 internal sealed class ManagerConnection : IDisposable
 {
-    /// <summary>Timeout for a small request and its response.</summary>
-    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
+    /// <summary>
+    /// A report is answered once it is stored. Reconnecting would add to the work of a slow store, and heartbeats notice
+    /// a dead connection sooner.
+    /// </summary>
+    private static readonly TimeSpan ReportTimeout = TimeSpan.FromMinutes(2);
 
     private static readonly MediaTypeHeaderValue Json = new("application/json");
 
@@ -35,6 +38,8 @@ internal sealed class ManagerConnection : IDisposable
     /// <summary>When data last arrived on this connection. Readers of endless streams must update it.</summary>
     public ManagerContactTracker Contact { get; }
 
+    private TimeSpan ResponseTimeout => Contact.ResponseTimeout;
+
     public async Task<TAnswer> CallAsync<TAsked, TAnswer>(
         HttpMethod method,
         string path,
@@ -46,14 +51,14 @@ internal sealed class ManagerConnection : IDisposable
         return await ReadAsync<TAnswer>(response, ct);
     }
 
-    public async Task PostAsync<T>(string path, T reported, TimeSpan? timeout, CancellationToken ct)
+    public async Task PostAsync<T>(string path, T reported, CancellationToken ct)
     {
         using var response = await SendAsync(
             HttpMethod.Post,
             path,
             JsonWithoutDefaults.WriteBytes(reported),
             ct,
-            timeout
+            ReportTimeout
         );
     }
 
