@@ -97,6 +97,10 @@ internal sealed partial class PortRouteReconciler : IPortRules
         {
             var before = _bridges;
             await ReplaceAsync(script, bridges, before, ct);
+
+            // If that was the only change since the last comparison, the next one can be left out.
+            if (FirewallGeneration.TryRead() == _checkedGeneration + 1)
+                _checkedGeneration++;
             ForgetStaleFlows(desired);
             foreach (var bridge in bridges.Except(before))
                 await LocalBridges.SetRouteLocalnetAsync(bridge, on: true, ct);
@@ -201,10 +205,18 @@ internal sealed partial class PortRouteReconciler : IPortRules
     )
     {
         var generation = FirewallGeneration.TryRead();
-        if (isSame && generation is not null && generation == _checkedGeneration)
+        var isUntouched = script == _script && generation is not null && generation == _checkedGeneration;
+        if (isUntouched && isSame)
             return false;
 
         var listing = await ListAsync(ct);
+        _hairpins = [];
+        if (isUntouched && FirewallGeneration.TryRead() == generation)
+        {
+            _listing = listing;
+            return false;
+        }
+
         var differs = !isSame || listing != _listing;
         if (differs)
         {
@@ -217,7 +229,6 @@ internal sealed partial class PortRouteReconciler : IPortRules
 
         differs |= await _forward.EnsureAsync(ct);
         _checkedGeneration = _forward.WasListed ? generation : null;
-        _hairpins = [];
         return differs;
     }
 
