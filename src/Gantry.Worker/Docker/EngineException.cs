@@ -7,6 +7,17 @@ namespace Gantry.Worker.Docker;
 /// </summary>
 internal sealed class EngineException : Exception
 {
+    /// <summary>Go's texts for the errors of a machine that is full or broken.</summary>
+    private static readonly string[] NodeErrors =
+    [
+        "no space left on device",
+        "disk quota exceeded",
+        "read-only file system",
+        "input/output error",
+        "structure needs cleaning",
+        "too many open files",
+    ];
+
     private EngineException(
         EngineFailureReason failure,
         HttpStatusCode? status,
@@ -43,7 +54,7 @@ internal sealed class EngineException : Exception
     /// <summary>Whether the cause is on this node, so that the same request may succeed on another.</summary>
     public bool IsCausedByNode =>
         Failure is EngineFailureReason.PullStalled or EngineFailureReason.NodeFault
-        || Reason.Contains("no space left on device", StringComparison.Ordinal);
+        || Array.Exists(NodeErrors, error => Reason.Contains(error, StringComparison.Ordinal));
 
     public static EngineException CreateRefused(HttpStatusCode? status, EngineCallDescription call, string reason) =>
         new(

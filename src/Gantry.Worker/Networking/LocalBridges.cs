@@ -38,6 +38,16 @@ internal static class LocalBridges
         return await SetAsync(file, on, "Without this setting, published ports do not respond on 127.0.0.1.", ct);
     }
 
+    /// <summary>Turns IPv4 forwarding on again. The engine does that only at its start.</summary>
+    /// <returns>Whether the setting had to be changed.</returns>
+    public static Task<bool> EnableForwardingAsync(CancellationToken ct) =>
+        SetAsync(
+            "/proc/sys/net/ipv4/ip_forward",
+            on: true,
+            "Without this setting, no other machine reaches the containers.",
+            ct
+        );
+
     /// <summary>
     /// Enables proxy ARP on a bridge, so that the host answers for addresses of the subnet that it routes elsewhere.
     /// Removes the kernel's default delay of up to 0.8 s. Does nothing if the bridge no longer exists.

@@ -182,6 +182,7 @@ internal sealed partial class PortRouteReconciler : IPortRules
         var isSame = script == _script && _listing is not null;
         var isChanged = await RepairRulesAsync(desired, bridges, script, isSame, ct);
 
+        isChanged |= await LocalBridges.EnableForwardingAsync(ct);
         foreach (var bridge in bridges)
             isChanged |= await LocalBridges.SetRouteLocalnetAsync(bridge, on: true, ct);
         _reflected = [];

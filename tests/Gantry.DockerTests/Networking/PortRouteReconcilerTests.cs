@@ -127,6 +127,9 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
         await HostTool.RunAsync(Ct, "nft", "delete", "table", "ip", $"gantry_{Lab.Suffix}");
         Assert.Equal(PortRouteApplyResult.Repaired, await ApplyAsync(_backends));
 
+        await File.WriteAllTextAsync("/proc/sys/net/ipv4/ip_forward", "0", Ct);
+        await ApplyAsync(_backends);
+
         await HostTool.RunAsync(
             Ct,
             "iptables",

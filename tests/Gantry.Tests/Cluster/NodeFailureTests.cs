@@ -65,8 +65,10 @@ public sealed class NodeFailureTests
         Assert.Contains("replicas of shop_web", refusal.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_node_that_has_no_space_for_a_container_is_tried_only_once()
+    [Theory]
+    [InlineData("no space left on device")]
+    [InlineData("mkdir /var/lib/docker/overlay2/1: read-only file system")]
+    public async Task A_node_whose_disk_takes_no_container_is_tried_only_once(string error)
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3);
         await cluster.DeployAsync("shop", Shop);
@@ -76,7 +78,7 @@ public sealed class NodeFailureTests
             if (call.Operation != "create container")
                 return null;
             attempts++;
-            return SimulatedErrorFactory.ServerError(call, "no space left on device");
+            return SimulatedErrorFactory.ServerError(call, error);
         };
 
         await cluster.RunAsync("service scale shop_web=6 --detach");
