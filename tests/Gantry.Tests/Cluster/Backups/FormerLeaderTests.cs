@@ -92,6 +92,20 @@ public sealed class FormerLeaderTests
         Assert.Null((await cluster.ListAsync<VolumeItem>("volume ls")).Single().BackedUpAt);
     }
 
+    [Fact]
+    public async Task Its_backup_of_the_cluster_does_not_fail_the_drill_of_the_next_leader()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
+        await cluster.RunAsync("backup configure --schedule off");
+        await cluster.RunAsync("backup run");
+        await cluster.RunAsync("cluster transfer-leader three");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+
+        await PassAsync(cluster, hours: 25);
+
+        Assert.DoesNotContain("drill_failed cluster Failed", await cluster.ListConditionsAsync());
+    }
+
     private static async Task PassAsync(TestCluster cluster, int hours)
     {
         await cluster.SkipAsync(TimeSpan.FromHours(hours));

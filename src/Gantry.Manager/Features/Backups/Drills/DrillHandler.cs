@@ -46,7 +46,9 @@ internal sealed class DrillHandler(
     }
 
     public override IEnumerable<BackupPlan> FindPlans(Snapshot state) =>
-        BackupPlan.FindAll(state).Select(backup => CreatePlan(state, backup));
+        from backup in BackupPlan.FindAll(state)
+        let plan = CreatePlan(state, backup)
+        select IsOnFormerLeader(state, backup) ? plan with { IsSuspended = true } : plan;
 
     public override (string Type, string Message)? DescribeFailure(BackupPlan plan, string problem) =>
         (BackupEventType.DrillFailed, $"The drill of {GetSubject(plan)} failed. {problem}");
@@ -98,6 +100,15 @@ internal sealed class DrillHandler(
 
     private static BackupException CreateNoBackupError(string name) =>
         new($"There is no backup to test. Make one with 'gantry backup run {name}'.");
+
+    // Without S3, a new leader has no backup of the cluster to test until it has made one.
+    private bool IsOnFormerLeader(Snapshot state, BackupPlan backup) =>
+        backup is { Service: null, Status.Locations: [var file] }
+        && state.GetBackupSettings().S3 is null
+        && state.GetMembers().Count > 1
+        && !File.Exists(
+            storages.Local.GetLocation($"{state.Settings.ClusterId}/{BackupStatus.Cluster}/{Path.GetFileName(file)}")
+        );
 
     private async Task<List<string>> DrillVolumesAsync(
         Service service,
