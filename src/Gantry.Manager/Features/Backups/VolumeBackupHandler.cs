@@ -1,4 +1,5 @@
 using Gantry.Backup;
+using Gantry.Host.Restic;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Backups.Repositories;
 using Gantry.Manager.Features.NodeOperations;
@@ -47,6 +48,14 @@ internal sealed class VolumeBackupHandler(
     }
 
     public override IEnumerable<BackupPlan> FindPlans(Snapshot state) => BackupPlan.FindForServices(state);
+
+    // restic reads the previous snapshot. If a part of that is gone, the next run succeeds, and reuses data that is gone too.
+    public override void RecordFailure(Transaction tx, BackupPlan plan, string problem)
+    {
+        base.RecordFailure(tx, plan, problem);
+        if (plan.Stack is { } stack && ResticException.IsUnreadableData(problem))
+            tx.RequestCheck(repositories.GetCurrentName(tx.State, stack));
+    }
 
     protected override async Task<PlanResult> RunAsync(
         BackupPlan plan,

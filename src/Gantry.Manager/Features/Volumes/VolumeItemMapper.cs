@@ -57,6 +57,7 @@ internal static class VolumeItemMapper
         state
             .GetAll<VolumeBackup>()
             .Where(backup => !state.IsOnLostNode(backup.Repository))
+            .Where(backup => state.FindByName<BackupRepository>(backup.Repository)?.IsDamaged is not true)
             .SelectMany(backup => backup.Snapshots, (backup, snapshot) => (backup, snapshot))
             .Where(pair => !state.IsOtherLineage(pair.backup, pair.snapshot))
             .ToLookup(

@@ -1,6 +1,7 @@
 using System.IO.MemoryMappedFiles;
 using System.Security.Cryptography;
 using Gantry.Cli.Output;
+using Gantry.Model.Api;
 using Gantry.Tests.Cluster.Simulation;
 using Gantry.Tests.Testing;
 
@@ -72,6 +73,25 @@ public sealed class Ext4BackupTests : IAsyncLifetime
         Assert.Equal("rirst", await shop.RunAsync("backup cat shop_data order"));
         Assert.Equal(2, Directory.GetFiles($"{shop.Repository}/snapshots").Length);
         Assert.Contains("volume.long_pause", await shop.RunAsync("events"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_backup_that_cannot_read_the_repository_is_not_followed_by_one_that_succeeds()
+    {
+        await using var shop = await Shop.StartAsync("{backup: {schedule: 'off'}}", nodes: 1, volumesFolder: Disk);
+        await shop.BackUpAsync();
+        foreach (var pack in Directory.GetFiles($"{shop.Repository}/data", "*", SearchOption.AllDirectories))
+            File.Delete(pack);
+
+        await shop.RunAsync("backup run shop_db", ExitCode.Error);
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Contains(
+            "is damaged",
+            await shop.RunAsync("backup run shop_db", ExitCode.Error),
+            StringComparison.Ordinal
+        );
+        Assert.All(await shop.Cluster.ListAsync<VolumeItem>("volume ls"), volume => Assert.Null(volume.BackedUpAt));
     }
 
     [Fact]
