@@ -56,6 +56,27 @@ public sealed class BackupSeries(IBackupStorage storage, string folder, string e
         return storage.GetLocation(added);
     }
 
+    /// <summary>Finds a backup that somebody else has added after the last known one, and after the last restore.</summary>
+    /// <param name="own">The locations of the last known backup.</param>
+    /// <param name="after">When that began.</param>
+    /// <param name="since">As for <see cref="AddAsync"/>.</param>
+    /// <returns>Its location; null if there is none.</returns>
+    public async Task<string?> FindForeignAsync(
+        IReadOnlyList<string> own,
+        DateTimeOffset after,
+        DateTimeOffset since,
+        CancellationToken ct
+    ) =>
+        (await ListAsync(ct))
+            .Where(path =>
+                ParseTime(path) is { } time
+                && time > after
+                && time <= since.AddSeconds(-1)
+                && !(time <= LastRestore?.ConfirmedAt)
+            )
+            .Select(storage.GetLocation)
+            .FirstOrDefault(location => !own.Contains(location));
+
     /// <summary>Returns the paths of the backups, newest first.</summary>
     public async Task<IEnumerable<string>> ListAsync(CancellationToken ct) =>
         (await storage.ListAsync(folder, ct))

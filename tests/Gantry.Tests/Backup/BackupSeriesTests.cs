@@ -66,6 +66,24 @@ public sealed class BackupSeriesTests : IDisposable
         Assert.Equal(expected, ListFiles());
     }
 
+    [Fact]
+    public async Task A_backup_of_another_manager_is_found_unless_a_restore_has_undone_it()
+    {
+        var (start, ct) = (DateTimeOffset.UnixEpoch, TestContext.Current.CancellationToken);
+        var (own, other) = (await AddAsync(day: 1, keep: 9), await AddAsync(day: 2, keep: 9));
+
+        Assert.Equal(other, await FindAsync(own));
+        Assert.Null(await FindAsync(own, other));
+        _restore = new ClusterRestore("", start.AddDays(1)) { ConfirmedAt = start.AddDays(3) };
+        Assert.Null(await FindAsync(own));
+
+        Task<string?> FindAsync(params string[] known) =>
+            new BackupSeries(new FolderBackupStorage(_folder.FullName), "data", ".tar")
+            {
+                LastRestore = _restore,
+            }.FindForeignAsync(known, start, start.AddDays(4), ct);
+    }
+
     public void Dispose() => _folder.Delete(recursive: true);
 
     private HashSet<string> ListFiles() => [.. Directory.GetFiles(_folder.FullName, "*", SearchOption.AllDirectories)];

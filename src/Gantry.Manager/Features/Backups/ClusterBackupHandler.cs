@@ -55,6 +55,8 @@ internal sealed partial class ClusterBackupHandler(
         var keep = attempt.State.GetBackupSettings().Keep;
         var (locations, problems) = (new List<string>(), new List<string>());
 
+        string? foreign = null;
+
         // Each copy matters most when the other one fails.
         foreach (var save in (Func<Task>[])[SaveLocallyAsync, UploadAsync])
         {
@@ -74,6 +76,10 @@ internal sealed partial class ClusterBackupHandler(
             );
         if (previousKey is not null)
             recoveryKey.DeletePrevious();
+        if (foreign is not null)
+            throw new BackupException(
+                $"It was saved, but another manager with this cluster's ID has written {foreign}, so a restore may get the wrong state. Stop that manager, and delete its backups. To test a copy of the cluster, restore it with --as-copy."
+            );
         await registry.BackUpAsync(backupTime, Wall.GetUtcNow(), keep, ct);
         return new(
             locations,
@@ -91,25 +97,30 @@ internal sealed partial class ClusterBackupHandler(
         async Task UploadAsync()
         {
             using var s3 = storages.OpenS3(attempt.State);
-            if (s3 is not null)
-                await AddAsync(s3);
+            if (s3 is null)
+                return;
+
+            // A failed attempt may have left a backup that the status does not name.
+            var status = plan.Status;
+            if ((status.Problem is null ? status.LastSuccessAt : status.LastAttemptAt) is { } after)
+                foreign = await OpenSeries(s3).FindForeignAsync(status.Locations, after, backupTime, ct);
+            await AddAsync(s3);
         }
 
-        async Task<BackupSeries> AddAsync(IBackupStorage storage)
-        {
-            var series = new BackupSeries(
-                storage,
-                $"{archive.Manifest.ClusterId}/{plan.Name}",
-                ClusterArchive.Extension
-            )
+        BackupSeries OpenSeries(IBackupStorage storage) =>
+            new(storage, $"{archive.Manifest.ClusterId}/{plan.Name}", ClusterArchive.Extension)
             {
                 LastRestore = attempt.State.Settings.Restore,
             };
+
+        async Task<BackupSeries> AddAsync(IBackupStorage storage)
+        {
+            var series = OpenSeries(storage);
             locations.Add(
                 await series.AddAsync(
                     backupTime,
                     Wall.GetUtcNow(),
-                    keep,
+                    foreign is null ? keep : int.MaxValue,
                     stream => stream.WriteAsync(archive.Bytes, ct).AsTask(),
                     ct
                 )
