@@ -110,6 +110,17 @@ internal sealed class StandbySyncHandler(
     private static bool IsImagePrepared(Snapshot state, Service service, BackupStatus status) =>
         status.Problem is null && status.LastSuccessAt > service.UpdatedAt && !HasNewImage(state, service, status);
 
+    private static AssignedTask PullOnlyIfMissing(AssignedTask task) =>
+        task with
+        {
+            Container = task.Container with
+            {
+                PullPolicy =
+                    task.Container.PullPolicy == PullPolicy.Always ? PullPolicy.Missing : task.Container.PullPolicy,
+                PullAfter = null,
+            },
+        };
+
     private static NodeId SelectTarget(Snapshot state, VolumeMovePlan group)
     {
         if (group.Volumes.Find(volume => volume.Homes.Count > 1) is { } perNode)
@@ -188,17 +199,21 @@ internal sealed class StandbySyncHandler(
             await volumeCopies.RefreshAsync(volumes.ConvertAll(volume => VolumeStandby.GetName(volume.Name)), ct);
         await RecordAsync(volume => volume.FindHome(nodes.To) is null ? new(nodes.To, syncedAt) : null);
 
-        // A failover must not wait for the image, or depend on its registry.
+        // A failover must not wait for the image, or depend on its registry. No container uses the image there, so each
+        // prune removes it.
         var state = attempt.State;
-        if (relay.IsIncremental && IsImagePrepared(state, service, plan.Status))
-            return;
+        var isPrepared = relay.IsIncremental && IsImagePrepared(state, service, plan.Status);
         foreach (
             var task in state
                 .FindHolders(nodes.From, volumes)
                 .Select(t => createAssignment(state, t))
                 .OfType<AssignedTask>()
         )
-            await nodeClient.CallAsync(nodes.To, new NodeCommand.PrepareImage(task), ct);
+            await nodeClient.CallAsync(
+                nodes.To,
+                new NodeCommand.PrepareImage(isPrepared ? PullOnlyIfMissing(task) : task),
+                ct
+            );
 
         Task RecordAsync(Func<Volume, VolumeStandby?> getStandby) =>
             attempt.UpdateAsync(

@@ -7,16 +7,22 @@ namespace Gantry.Worker.Volumes.Files;
 
 /// <summary>
 /// Copies a folder to a <see cref="FolderSyncReceiver"/> that starts empty, in several passes. It remembers a checksum
-/// of every block that it has sent, so each pass sends only what has changed since.
+/// of every block that it has sent, so each pass sends only what has changed since. The receiver also checks each of
+/// its blocks once a day, because a disk can damage one that is never sent again.
 /// </summary>
 internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
 {
     public const int BlockBytes = 1 << 17;
 
+    private const long ScrubSeconds = 24 * 60 * 60;
+
     private readonly byte[] _block = new byte[BlockBytes];
 
     // A pass replaces this and changes nothing in it, so that senders can share it.
     private Dictionary<string, SentFile> _sent = new(StringComparer.Ordinal);
+
+    // When the previous and the current pass began, in Unix seconds.
+    private (long Previous, long Current) _passes = (0, time.GetUtcNow().ToUnixTimeSeconds());
 
     /// <summary>Selects the files that get their size and metadata, but no content. They must have settled.</summary>
     public Func<ScannedFile, bool> Omits { get; init; } = _ => false;
@@ -40,7 +46,7 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
     }
 
     /// <summary>Returns a sender that goes on from what this one has sent so far, and leaves this one as it is.</summary>
-    public FolderSyncSender Fork(FolderHandle reopened) => new(reopened, time) { _sent = _sent };
+    public FolderSyncSender Fork(FolderHandle reopened) => new(reopened, time) { _sent = _sent, _passes = _passes };
 
     /// <summary>Sends everything that differs from the receiver's copy.</summary>
     /// <param name="isFinal">Nothing writes to the folder any more: the copy is completed and verified.</param>
@@ -49,6 +55,7 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
     {
         var settledBefore = isFinal ? long.MinValue : FileTimes.Flush(root, time);
         var (before, digest, folders) = (_sent, new FolderDigest(), new List<FileEntry>());
+        _passes = (_passes.Current, time.GetUtcNow().ToUnixTimeSeconds());
         _sent = new Dictionary<string, SentFile>(before.Count, StringComparer.Ordinal);
         FolderScanner.Scan(
             root,
@@ -97,7 +104,11 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
             IsSettled = status.ChangedAt.Seconds < settledBefore,
         };
         if (sent is not null && IsUnchanged(sent, next))
+        {
+            Scrub(writer, entry, sent);
             return sent;
+        }
+
         var isRetained = sent?.Type == entry.Type && entry.Type is FileEntryType.File or FileEntryType.Directory;
         if (!isRetained)
             WriteEntry(writer, FolderSyncOperation.Create, entry);
@@ -117,6 +128,22 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
         return next;
     }
 
+    private void Scrub(BinaryWriter writer, FileEntry entry, SentFile sent)
+    {
+        if (sent.Blocks?.Where(block => IsScrubDue(block.Value)).ToList() is not [_, ..] due)
+            return;
+        WriteOpenFile(writer, entry);
+        foreach (var (offset, hash) in due)
+            WriteVerifyBlock(writer, new FileExtent(offset, Math.Min(BlockBytes, entry.Bytes - offset)), hash);
+
+        // Opening the file has changed its time.
+        WriteEntry(writer, FolderSyncOperation.SetMetadata, entry);
+    }
+
+    // The checksum gives each block its second of the day, which spreads the reading over all passes.
+    private bool IsScrubDue(UInt128 hash) =>
+        (_passes.Current + (long)(hash % ScrubSeconds)) % ScrubSeconds < _passes.Current - _passes.Previous;
+
     // Always recreate a hard link, because its target may have been recreated.
     private static bool IsUnchanged(SentFile sent, SentFile next) =>
         sent.IsSettled && sent.Type == next.Type && sent.Version == next.Version && next.Type != FileEntryType.HardLink;
@@ -132,9 +159,7 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
     )
     {
         var (entry, content) = (file.Entry, file.Content!);
-        writer.Write((byte)FolderSyncOperation.OpenFile);
-        writer.Write(entry.Path);
-        writer.Write(entry.Bytes);
+        WriteOpenFile(writer, entry);
         var hashes = new Dictionary<long, UInt128>();
         foreach (
             var parts in (next.IsOmitted ? [] : FileExtent.FindAll(content, entry.Bytes))
@@ -185,7 +210,12 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
             FileExtent.Read(content, bytes.Slice((int)(part.Offset - block.Offset), (int)part.Length), part.Offset);
         var hash = XxHash128.HashToUInt128(bytes);
         if (hash == sent)
+        {
+            if (IsScrubDue(hash))
+                WriteVerifyBlock(writer, block, hash);
             return hash;
+        }
+
         if (hasHoles && sent is not null)
             WriteRange(writer, FolderSyncOperation.PunchHole, block);
         foreach (var part in parts)
@@ -194,9 +224,21 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
             writer.Write(bytes.Slice((int)(part.Offset - block.Offset), (int)part.Length));
         }
 
+        WriteVerifyBlock(writer, block, hash);
+        return hash;
+    }
+
+    private static void WriteOpenFile(BinaryWriter writer, FileEntry entry)
+    {
+        writer.Write((byte)FolderSyncOperation.OpenFile);
+        writer.Write(entry.Path);
+        writer.Write(entry.Bytes);
+    }
+
+    private static void WriteVerifyBlock(BinaryWriter writer, FileExtent block, UInt128 hash)
+    {
         WriteRange(writer, FolderSyncOperation.VerifyBlock, block);
         WriteHash(writer, hash);
-        return hash;
     }
 
     private static void WriteEntry(BinaryWriter writer, FolderSyncOperation operation, FileEntry entry)

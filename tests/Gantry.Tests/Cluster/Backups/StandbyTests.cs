@@ -3,6 +3,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Volumes;
 using Gantry.Tests.Cluster.Simulation;
 using Gantry.Tests.Worker.Docker.Simulated;
+using Gantry.Worker.Docker;
 
 namespace Gantry.Tests.Cluster.Backups;
 
@@ -72,6 +73,20 @@ public sealed class StandbyTests
         await shop.RunAsync("volume failover shop_data --yes");
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
         Assert.Equal(cluster["one"], Assert.Single(cluster.RunningContainers("shop_db")).Node);
+    }
+
+    [Fact]
+    public async Task An_image_that_was_pruned_beside_the_copy_comes_back()
+    {
+        await using var shop = await Shop.StartAsync(Policy);
+        var (images, ct) = (shop.Cluster["one"].Engine.Images, TestContext.Current.CancellationToken);
+        await shop.Cluster.AdvanceAsync(3 * Interval);
+        var image = Assert.Single(await images.ListAsync(EngineObjectFilter.None, ct)).Id;
+        await images.RemoveAsync(image, force: true, ct);
+
+        await shop.Cluster.AdvanceAsync(Interval);
+
+        Assert.Equal(image, Assert.Single(await images.ListAsync(EngineObjectFilter.None, ct)).Id);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Gantry.Model.Volumes;
+using Gantry.Tests.Testing;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Volumes;
 using Gantry.Worker.Volumes.Files;
@@ -12,6 +13,7 @@ public sealed class StandbyCopyTests : IDisposable
     private static readonly DateTimeOffset Second = First.AddMinutes(1);
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-standby-");
+    private readonly ManualTime _time = new(TimeProvider.System.GetUtcNow());
     private readonly FolderHandle _source;
     private readonly FolderSyncSender _sender;
     private readonly StandbyCopy _copy;
@@ -19,7 +21,7 @@ public sealed class StandbyCopyTests : IDisposable
     public StandbyCopyTests()
     {
         _source = FolderHandle.Open(_folder.CreateSubdirectory("source").FullName);
-        _sender = new FolderSyncSender(_source, TimeProvider.System);
+        _sender = new FolderSyncSender(_source, _time);
         _copy = new StandbyCopy(CreateVolume("copy"));
         Write("changed", "old");
         Write("removed", "old");
@@ -45,6 +47,32 @@ public sealed class StandbyCopyTests : IDisposable
         _copy.Settle(First, Ct);
 
         Assert.Equal((First, "changed=old removed=old"), (_copy.State.SyncedAt, Read()));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void A_damaged_block_is_found_within_a_day(int daysBefore)
+    {
+        _copy.Settle(Second, Ct);
+        for (var day = 0; day < daysBefore; day++)
+            Assert.True(SyncNextDay());
+        var file = $"{_copy.Folder.DataPath}/changed";
+        var modified = File.GetLastWriteTimeUtc(file);
+        File.WriteAllText(file, "bad");
+        File.SetLastWriteTimeUtc(file, modified);
+
+        Assert.False(SyncNextDay());
+
+        bool SyncNextDay()
+        {
+            _time.Advance(TimeSpan.FromDays(1));
+            Receive(1, isIncremental: true, isFinal: false);
+            Receive(2, isIncremental: true, isFinal: true);
+            _copy.State = _copy.State with { Received = _time.GetUtcNow() };
+            _copy.Settle(_time.GetUtcNow(), Ct);
+            return _copy.HasSync(_time.GetUtcNow(), isForInstall: false);
+        }
     }
 
     [Fact]
