@@ -63,6 +63,10 @@ public sealed class ClusterInitTests
         Assert.Matches("m1 +Ready.*\n.*m2 +Ready", (await laptop.RunAsync(Ct, "node", "ls")).ExpectSuccess().Output);
         Assert.DoesNotMatch(@"\b4000/tcp", await one.RunScriptAsync("ufw status", Ct));
 
+        for (var rotation = 0; rotation < 2; rotation++)
+            (await laptop.RunAsync(Ct, "ca", "rotate")).ExpectSuccess();
+        (await InitAsync(One, Two)).ExpectSuccess();
+
         var swapped = (await InitAsync(Two, One)).Expect(ExitCode.Conflict);
         Assert.Contains($"{Two} is a node of a cluster already", swapped.Errors, StringComparison.Ordinal);
 

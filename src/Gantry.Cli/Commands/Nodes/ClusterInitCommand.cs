@@ -1,8 +1,11 @@
 using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Cluster;
+using Gantry.Cli.Commands.Users;
 using Gantry.Cli.Output;
 using Gantry.Cli.Remote;
 using Gantry.Client.Routes;
@@ -139,7 +142,7 @@ internal static class ClusterInitCommand
         var founder = machines[0].Installer;
         PrintHeading(context, founder);
         await founder.InstallAsync(ct);
-        var entry = await StartServerAsync(founder, ct) with { Name = name, Addresses = [machines[0].ApiAddress] };
+        var entry = await StartServerAsync(context, machines[0], ct) with { Name = name };
 
         // Saved now, so that the cluster can be examined if a later machine fails.
         name = SaveContext(context, entry);
@@ -176,9 +179,14 @@ internal static class ClusterInitCommand
         return ExitCode.Ok;
     }
 
-    /// <returns>The administrator's token and the CA, which the first start has saved for root.</returns>
-    private static async Task<CliContextFileEntry> StartServerAsync(MachineInstaller installer, CancellationToken ct)
+    /// <returns>The administrator's token, which the first start has saved for root, and the current CA.</returns>
+    private static async Task<CliContextFileEntry> StartServerAsync(
+        CommandContext context,
+        Machine machine,
+        CancellationToken ct
+    )
     {
+        var installer = machine.Installer;
         var output = await installer.RunAsync(
             RemoteScript.StartServer,
             [$"{StartSeconds}"],
@@ -192,15 +200,28 @@ internal static class ClusterInitCommand
                 ? "gantry.service, enabled at boot"
                 : "gantry server, log in /var/log/gantry.log; there is no systemd, so configure your init system to run 'gantry server' at boot"
         );
-        var contexts = CliContextFileSerializer
-            .Parse(output.Split("--- context\n")[^1], $"the context file of {installer.Target}")
-            .Contexts;
-        return contexts.LastOrDefault(saved => saved is { Token: not null, CertificateAuthority: not null })
+        var parts = output.Split("--- context\n")[^1].Split('\n', 2);
+        var contexts = CliContextFileSerializer.Parse(parts[^1], $"the context file of {installer.Target}").Contexts;
+        var first = contexts.LastOrDefault(saved => saved is { Token: not null, CertificateAuthority: not null })
             ?? throw new CliException(
                 ExitCode.Error,
                 $"Root on {installer.Target} has no token for its server.",
                 "Connect with gantry login, and add machines with gantry node add."
             );
+
+        // Root's file keeps the CA of the first start.
+        using var certificate = X509Certificate2.CreateFromPem(first.CertificateAuthority);
+        var authority = certificate
+            .GetCertHashString(HashAlgorithmName.SHA256)
+            .Equals(parts[0], StringComparison.OrdinalIgnoreCase)
+            ? first.CertificateAuthority
+            : await LoginCommands.EstablishTrustAsync(
+                context,
+                (ApiAddress.Https)ApiAddress.Parse(machine.ApiAddress),
+                parts[0],
+                ct
+            );
+        return first with { Addresses = [machine.ApiAddress], CertificateAuthority = authority };
     }
 
     /// <returns>Its name, which differs if another cluster has the requested one.</returns>

@@ -25,7 +25,8 @@ internal static class LoginCommands
         };
         var fingerprint = new Option<string?>("--ca-fingerprint")
         {
-            Description = "SHA-256 fingerprint of the cluster's CA certificate, to trust a new server without a prompt",
+            Description =
+                "SHA-256 fingerprint of the cluster's CA certificate, to trust a new server or a new CA without a prompt",
             HelpName = "HEX",
         };
         var sso = new Option<bool>("--sso")
@@ -47,7 +48,9 @@ internal static class LoginCommands
                         $"No login is needed at {target.Addresses[0]}: everyone with access to this socket is an administrator.",
                         "To log in to another server: gantry login https://HOST"
                     );
-                var authority = target.CertificateAuthority
+
+                // A fingerprint also replaces the saved CA, which is of no use after two rotations.
+                var authority = (commandContext.IsGiven(fingerprint) ? null : target.CertificateAuthority)
                     ?? await EstablishTrustAsync(commandContext, server, commandContext.Get(fingerprint), ct);
                 var api = new ApiClient(
                     new ApiClientConfiguration([server], Token: null, authority),
@@ -168,7 +171,9 @@ internal static class LoginCommands
         Task<LoginResponse> SendAsync(LoginRequest body) => api.CallAsync(LoginApi.LogIn.Bind(body), ct);
     }
 
-    private static async Task<string> EstablishTrustAsync(
+    /// <summary>Returns the CA of a server as PEM, if it has the expected fingerprint. Without one, it asks the user.</summary>
+    /// <exception cref="CliException">The server cannot be reached, or has another CA.</exception>
+    public static async Task<string> EstablishTrustAsync(
         CommandContext context,
         ApiAddress.Https server,
         string? expected,

@@ -1,4 +1,5 @@
-# Starts the server unless it runs, waits until it answers, and prints the context file that its first start has written.
+# Starts the server unless it runs, waits until it answers, and prints the fingerprint of its CA and the context file that its first
+# start has written.
 # Standard input: the systemd unit. $1: for how many seconds to wait
 set -eu
 PATH=$PATH:/usr/local/bin
@@ -43,4 +44,5 @@ until answers; do
   sleep 1
 done
 echo '--- context'
+gantry ca inspect --host unix:///run/gantry/gantry.sock --format '{{.Fingerprint}}' </dev/null
 cat "$HOME/.config/gantry/config.yaml"

@@ -140,6 +140,13 @@ public sealed class RemoteClientTests
         await RunAsync(ana, "user password --password-stdin");
         await LogInAsync(Password, fingerprint, ExitCode.Unauthorised);
 
+        for (var rotation = 0; rotation < 2; rotation++)
+        {
+            await rig.RotateAsync();
+            await rig.RotateAsync(finish: true);
+        }
+
+        await LogInAsync("another-long-password\n", rig.Authority.Fingerprint, ExitCode.Ok);
         await RunAsync(ana, "logout");
         await RunAsync(ana, "node ls", ExitCode.Unauthorised);
 
