@@ -19,6 +19,13 @@ public sealed record UserCredentialItem(
     DateTimeOffset? LastUsedAt
 )
 {
+    /// <summary>The name and the user of the token that a cluster creates at its first start. No user can have this name.</summary>
+    public const string AdminName = "admin";
+
+    /// <summary>Whether it is the token of the first start, which does not expire, and whose use is not recorded.</summary>
+    [JsonIgnore]
+    public bool IsAdminToken => User == AdminName;
+
     public IReadOnlyDictionary<string, string> Labels
     {
         get;

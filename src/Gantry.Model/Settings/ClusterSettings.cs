@@ -66,6 +66,10 @@ public sealed record ClusterSettings(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public IReadOnlyList<RevokedNode>? RevokedNodes { get; init; }
 
+    /// <summary>Whether the token that the first start has created is no longer accepted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsAdminTokenRevoked { get; init; }
+
     /// <summary>Null when no CA rotation is in progress.</summary>
     public CaRotation? CaRotation { get; init; }
 

@@ -136,14 +136,13 @@ internal static class CredentialCommands
                 new("ROLES", (token, cell) => token.IsPollOnly ? "only polls"
                     : token.Roles.Count == 0 ? "all roles of the user"
                     : cell.Truncate(string.Join(", ", token.Roles), 40)),
-                new("LAST USED", (token, cell) =>
-                    token.LastUsedAt is { } used ? AgeFormatter.FormatAgo(cell.Now, used) : "never"
-                ),
-                new("EXPIRES", (token, cell) =>
-                    token.ExpiresAt > cell.Now
+                new("LAST USED", (token, cell) => token.LastUsedAt is { } used ? AgeFormatter.FormatAgo(cell.Now, used)
+                    : token.IsAdminToken ? "not recorded"
+                    : "never"),
+                new("EXPIRES", (token, cell) => token.IsAdminToken ? "never"
+                    : token.ExpiresAt > cell.Now
                         ? $"in {AgeFormatter.Format(token.ExpiresAt - cell.Now)}".ToLowerInvariant()
-                        : AgeFormatter.FormatAgo(cell.Now, token.ExpiresAt)
-                ),
+                    : AgeFormatter.FormatAgo(cell.Now, token.ExpiresAt)),
             ],
             new Dictionary<string, FilterKeyDefinition<UserCredentialItem>>
             {

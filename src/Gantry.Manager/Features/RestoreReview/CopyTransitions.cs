@@ -23,7 +23,17 @@ internal static class CopyTransitions
     {
         var settings = tx.State.Settings;
         var copy = new ClusterCopy(settings.ClusterId, tx.State.GetBackupSettings().S3, IsPaused: true);
-        tx.Put(settings with { ClusterId = id, Copy = copy, Name = null, CaRotation = null, RevokedNodes = null });
+        tx.Put(
+            settings with
+            {
+                ClusterId = id,
+                Copy = copy,
+                Name = null,
+                CaRotation = null,
+                RevokedNodes = null,
+                IsAdminTokenRevoked = false,
+            }
+        );
 
         // The manager creates new ones, so neither the nodes nor the clients of the original trust it.
         foreach (var name in ClusterCaFiles.Names.Append(AdminToken.HashFile))

@@ -40,6 +40,11 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
     /// </summary>
     public string? FirstUserCode => store.Current.HasFirstUser() ? null : _firstUserCode;
 
+    /// <summary>The ID by which the admin token is revoked.</summary>
+    public CredentialId AdminTokenId => AdminCredential.GetId(store.Current);
+
+    public bool IsAdminTokenRevoked => store.Current.Settings.IsAdminTokenRevoked;
+
     /// <returns>Null if the text does not match a valid credential.</returns>
     public Caller? Authenticate(EncodedCredential encoded) =>
         store.Current.Find(encoded.Id) is { } credential
@@ -195,11 +200,14 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
         store.UpdateAsync(
             tx =>
             {
-                if (tx.State.Find(id) is not { } credential)
+                if (AdminCredential.Find(tx.State, id) is not { } credential)
                     throw ApiProblemFactory.CreateNotFound(
                         $"Token '{id}' not found. List tokens with 'gantry token ls'."
                     );
-                tx.Remove(credential);
+                if (id == AdminCredential.GetId(tx.State))
+                    tx.Put(tx.State.Settings with { IsAdminTokenRevoked = true });
+                else
+                    tx.Remove(credential);
                 tx.AddEvent(
                     call.Actor.CreateEvent(
                         time.GetUtcNow(),

@@ -4,6 +4,7 @@ using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
+using Gantry.Model.Settings;
 using Gantry.Model.Users;
 
 namespace Gantry.Manager.Features.Users;
@@ -152,7 +153,7 @@ internal sealed class CredentialRoutes(
     /// <param name="text">An ID, a unique prefix of one, or a name.</param>
     private static Credential ResolveCredential(Snapshot state, Caller caller, string text)
     {
-        var mine = state.Credentials.Where(c => IsVisible(caller, c)).ToList();
+        var mine = AdminCredential.ListWithOthers(state).Where(c => IsVisible(caller, c)).ToList();
         return (
             mine.Where(c => c.Id.ToString().StartsWith(text, StringComparison.Ordinal))
                 .Concat(mine.Where(c => c.Name == text))
@@ -173,17 +174,23 @@ internal sealed class CredentialRoutes(
     private static WatchableList<UserCredentialItem> CreateCredentialList(Caller caller) =>
         new(
             state =>
-                state
-                    .Credentials.Where(c => IsVisible(caller, c))
+                AdminCredential
+                    .ListWithOthers(state)
+                    .Where(c => IsVisible(caller, c))
                     .OrderBy(c => c.User, StringComparer.Ordinal)
                     .ThenBy(c => c.CreatedAt)
                     .Select(UserItemMapper.ToItem),
             item => item.Id.ToString(),
             (state, id) =>
-                state.Find(CredentialId.Parse(id)) is { } credential && IsVisible(caller, credential)
+                AdminCredential.Find(state, CredentialId.Parse(id)) is { } credential && IsVisible(caller, credential)
                     ? UserItemMapper.ToItem(credential)
                     : null,
-            (_, change) =>
-                change is ObjectChange.Of<Credential> { Latest: var credential } ? [credential.Id.ToString()] : []
+            (state, change) =>
+                change switch
+                {
+                    ObjectChange.Of<Credential> { Latest: var credential } => [$"{credential.Id}"],
+                    ObjectChange.Of<ClusterSettings> => [$"{AdminCredential.GetId(state)}"],
+                    _ => [],
+                }
         );
 }

@@ -1,6 +1,7 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Transport;
+using Gantry.Model.Api;
 using Gantry.Model.Managers;
 using Gantry.Model.Users;
 using Microsoft.AspNetCore.Http;
@@ -51,7 +52,7 @@ internal sealed class RequestAuthenticator(
 
         if (header.Length > 0)
             return header.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)
-                ? AuthenticateToken(header[Scheme.Length..].Trim())
+                ? AuthenticateToken(http, header[Scheme.Length..].Trim())
                 : null;
         return SessionCookie.Read(http.Request) is { } session ? credentials.Authenticate(session) : null;
     }
@@ -83,12 +84,14 @@ internal sealed class RequestAuthenticator(
         return ApiProblemFactory.CreateForbidden(reason);
     }
 
-    private Caller? AuthenticateToken(string text) =>
-        EncodedCredential.TryParse(text, out var credential)
-            ? credential.Kind == CredentialKind.Token
-                ? credentials.Authenticate(credential)
-                : null
-            : token.Matches(text)
-                ? new Caller("admin", AccessLevel.Admin)
-                : null;
+    private Caller? AuthenticateToken(HttpContext http, string text)
+    {
+        if (EncodedCredential.TryParse(text, out var credential))
+            return credential.Kind == CredentialKind.Token ? credentials.Authenticate(credential) : null;
+        if (!token.Matches(text) || credentials.IsAdminTokenRevoked)
+            return null;
+        var caller = new Caller(UserCredentialItem.AdminName, AccessLevel.Admin);
+        http.Features.Set(new AuthenticatedCaller(caller, () => credentials.IsAdminTokenRevoked));
+        return caller;
+    }
 }

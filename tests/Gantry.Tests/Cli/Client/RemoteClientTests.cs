@@ -157,6 +157,22 @@ public sealed class RemoteClientTests
         }
     }
 
+    [Theory]
+    [InlineData("token revoke admin")]
+    [InlineData("logout")]
+    public async Task The_admin_token_is_listed_until_it_is_revoked(string command)
+    {
+        await using var rig = await LinkRig.StartAsync();
+        using TempFolder home = new(),
+            copyHome = new();
+        var (client, copy) = (CreateClient(rig, home), CreateClient(rig, copyHome));
+        Assert.Matches("admin +admin +token .* never", (await RunAsync(copy, "token ls --context here")).Out);
+
+        await RunAsync(client, $"{command} --context here");
+
+        await RunAsync(copy, "token ls --context here", ExitCode.Unauthorised);
+    }
+
     [Fact]
     public async Task A_server_with_a_different_CA_is_not_trusted()
     {

@@ -1,0 +1,34 @@
+using Gantry.Manager.Crypto;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Users;
+
+namespace Gantry.Manager.Features.Users;
+
+/// <summary>Shows the <see cref="AdminToken"/> as one of the credentials, so that it can be listed and revoked. Pure.</summary>
+internal static class AdminCredential
+{
+    private static readonly DateTimeOffset Never = new(9999, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    public static CredentialId GetId(Snapshot state) => new(state.Settings.ClusterId.Value);
+
+    /// <summary>Returns the stored credentials, and the admin token unless it was revoked.</summary>
+    public static IEnumerable<Credential> ListWithOthers(Snapshot state) =>
+        state.Settings.IsAdminTokenRevoked
+            ? state.Credentials
+            : state.Credentials.Append(
+                new Credential(
+                    GetId(state),
+                    CredentialKind.Token,
+                    UserCredentialItem.AdminName,
+                    UserCredentialItem.AdminName,
+                    state.Settings.CreatedAt,
+                    Never
+                )
+            );
+
+    /// <summary>Finds a stored credential, or the admin token.</summary>
+    public static Credential? Find(Snapshot state, CredentialId id) =>
+        state.Find(id) ?? ListWithOthers(state).FirstOrDefault(credential => credential.Id == id);
+}
