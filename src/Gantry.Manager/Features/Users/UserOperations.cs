@@ -98,7 +98,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             actor.CreateEvent(
                 now,
                 isNew ? EventType.UserCreated : EventType.UserUpdated,
-                $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}{FormatSignIn(next)}{(hasNewPassword ? ", new password" : "")}."
+                $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}{FormatSignIn(next)}{(hasNewPassword ? ", new password" : "")}{FormatTotp(existing, next)}."
             )
         );
         return next;
@@ -118,6 +118,8 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                     throw ApiProblemFactory.CreateRefused(lockout);
                 Revoke(tx, name, _ => true);
                 tx.Remove(user);
+                foreach (var token in tx.State.JoinTokens.Where(token => token.CreatedBy == name).ToList())
+                    tx.Remove(token.Id);
                 foreach (var source in tx.State.GetAll<GitSource>().Where(source => source.Owner == name).ToList())
                     tx.Put(source with { IsOwnerRemoved = true, UpdatedAt = time.GetUtcNow() });
                 tx.AddEvent(
@@ -242,7 +244,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         );
 
     private bool CanLogIn(Snapshot state, User user) =>
-        user is { PasswordHash: not null } or { ExternalId: not null } or { IsInvited: true }
+        user is { PasswordHash: not null } or { ExternalId: not null }
         || state.Credentials.Any(credential =>
             credential is { Roles.Count: 0, IsPollOnly: false }
             && credential.User == user.Name
@@ -310,6 +312,9 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
 
     private static string FormatSignIn(User user) =>
         string.Concat((user.TrustRules ?? []).Select(rule => $", trust {rule}")) + (user.IsInvited ? ", invited" : "");
+
+    private static string FormatTotp(User before, User after) =>
+        before.TotpSecret is not null && after.TotpSecret is null ? ", one-time passwords turned off" : "";
 
     private static string FormatRoles(User user) =>
         string.Join(", ", user.Roles.Select(r => $"{r}").Concat(user.Groups.Select(g => $"group {g}")));

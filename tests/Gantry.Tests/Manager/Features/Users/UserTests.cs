@@ -311,6 +311,37 @@ public sealed class UserTests
     }
 
     [Fact]
+    public async Task An_invitation_does_not_replace_the_last_administrator()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var dora = ("Authorization", await CreateTokenAsync(rig, "dora", "admin"));
+        await rig.CallAsync(UserApi.Put.Bind("typo@example.com", new([new(Role.Admin)]) { Invite = true }));
+
+        using var demoted = await rig.SendAsync(UserApi.Put.Bind("dora", new([new(Role.Viewer)])), dora);
+
+        Assert.False(demoted.IsSuccessStatusCode);
+    }
+
+    [Fact]
+    public async Task Removing_a_user_revokes_their_join_tokens()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var bob = ("Authorization", await CreateTokenAsync(rig, "bob", "admin"));
+        await CreateTokenAsync(rig, "ana", "admin");
+        using var created = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/join-tokens",
+            """{"role":"worker","lifeSeconds":600,"uses":1}""",
+            bob
+        );
+        Assert.Single(rig.Store.Current.JoinTokens);
+
+        using var removed = await rig.SendAsync(HttpMethod.Delete, "/v1/users/bob");
+
+        Assert.Empty(rig.Store.Current.JoinTokens);
+    }
+
+    [Fact]
     public async Task The_tokens_of_another_user_can_be_neither_seen_nor_revoked_nor_created()
     {
         await using var rig = await ApiRig.StartAsync();
