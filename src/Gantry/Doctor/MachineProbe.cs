@@ -20,7 +20,7 @@ internal sealed class MachineProbe(MachineProbeSettings target, TimeProvider tim
             ? [given]
             : [.. (credentials?.Managers ?? []).Select(address => new Uri(address))];
         var answers = await Task.WhenAll(
-            managers.Select(manager => new ManagerProbe(manager, credentials?.Authorities, time).ReadAsync(ct))
+            managers.Select(manager => new ManagerProbe(manager, credentials, time).ReadAsync(ct))
         );
         List<DiskSpaceProbeResult?> disks =
         [
@@ -40,7 +40,7 @@ internal sealed class MachineProbe(MachineProbeSettings target, TimeProvider tim
             [.. disks.OfType<DiskSpaceProbeResult>()],
             ProbeMemory(),
             MtuProbe.Read(engine.Bridge),
-            answers.MinBy(answer => answer.Problem is not null),
+            answers.MinBy(answer => (answer.Problem is not null, answer.Refusal is null)),
             TimeServiceProbe.Find()
         )
         {

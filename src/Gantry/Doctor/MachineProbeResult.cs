@@ -85,12 +85,14 @@ internal sealed record MtuProbeResult(string Link, int LinkMtu, string? Bridge, 
 /// SHA-256 of the CA that the manager presents, if this machine has none; join tokens contain the same hash.
 /// </param>
 /// <param name="ClockDifference">The manager's clock minus ours; null if it did not send its time.</param>
+/// <param name="Refusal">Why the manager rejects this node's certificate; null if it does not.</param>
 internal sealed record ManagerProbeResult(
     string Address,
     string? Problem,
     bool? IsTrusted,
     string? Authority = null,
-    TimeSpan? ClockDifference = null
+    TimeSpan? ClockDifference = null,
+    string? Refusal = null
 );
 
 /// <summary>The machine's total and available memory.</summary>

@@ -21,6 +21,7 @@ internal static class ManagerCheck
                 problem,
                 $"Check that gantry server is running there and that no firewall blocks TCP port {GetPort(manager.Address)}."
             ),
+            { Refusal: { } refusal } => DoctorCheck.Fail("manager", $"{manager.Address} rejects this node.", refusal),
             { IsTrusted: true } => DoctorCheck.Pass("manager", $"{manager.Address}, same cluster as this worker"),
             { Authority: { } authority } => DoctorCheck.Pass(
                 "manager",

@@ -4,13 +4,14 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Gantry.Model.Threading;
+using Gantry.Wire;
 using Gantry.Worker.Session.Https;
 
 namespace Gantry.Doctor;
 
 /// <summary>Connects to a manager as a worker would, without sending any secret.</summary>
-/// <param name="known">CAs that may sign the manager's certificate; null if this machine has none yet.</param>
-internal sealed class ManagerProbe(Uri manager, X509Certificate2Collection? known, TimeProvider time)
+/// <param name="known">The node's certificate and CAs; null if this machine has none yet.</param>
+internal sealed class ManagerProbe(Uri manager, NodeCredentials? known, TimeProvider time)
 {
     private const int MaxCaBundleBytes = 64 * 1024;
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
@@ -68,8 +69,24 @@ internal sealed class ManagerProbe(Uri manager, X509Certificate2Collection? know
             null,
             known is null ? null : _isTrusted,
             known is null ? await ReadAuthorityAsync(response, ct) : null,
-            difference
+            difference,
+            known is null ? null : await FindRefusalAsync(known, ct)
         );
+    }
+
+    // Any request that needs a node's certificate and no session will do.
+    private async Task<string?> FindRefusalAsync(NodeCredentials credentials, CancellationToken ct)
+    {
+        using var connection = new ManagerDialer(time).Connect(Address, credentials);
+        try
+        {
+            await using var names = await connection.ListenAsync($"/v1/link/{credentials.Id}/names", ct);
+            return null;
+        }
+        catch (WorkerConnectionException ex)
+        {
+            return ex.IsRefused ? ex.Message : null;
+        }
     }
 
     private SslClientAuthenticationOptions CreateTlsOptions()
@@ -78,7 +95,7 @@ internal sealed class ManagerProbe(Uri manager, X509Certificate2Collection? know
         // sent.
         var options = known is null
             ? new SslClientAuthenticationOptions()
-            : ManagerCertificateValidator.CreateOptions(known, own: null, time);
+            : ManagerCertificateValidator.CreateOptions(known.Authorities, own: null, time);
         var validate = options.RemoteCertificateValidationCallback;
         options.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
         {
