@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Allocate;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -36,6 +37,9 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
         await store.UpdateAsync(
             tx =>
             {
+                var settings = tx.State.Settings;
+                if (!tx.State.Nodes.Any() && new SubnetPool(settings.AddressPool).ConflictsWith(address))
+                    tx.Put(settings with { AddressPool = SubnetPool.AlternativePool });
                 foreach (var earlier in tx.State.Nodes.Where(n => n.IsManager && n.Id != id).ToList())
                     tx.Put(earlier with { IsManager = false });
                 tx.Put((tx.State.Find(id) ?? CreateNode(tx.State, id, hostname, address)) with { IsManager = true });

@@ -7,7 +7,7 @@ namespace Gantry.Model.Api;
 /// <summary>Body of <c>POST /v1/cluster/update</c>. Null leaves a setting unchanged.</summary>
 /// <param name="Strategy">For services that name no strategy of their own.</param>
 /// <param name="AddressPool">
-/// IPv4 network in CIDR notation, from which every node gets a /18. Existing networks keep their subnets.
+/// IPv4 network in CIDR notation, from which every node gets a /18. Refused while networks use the current pool.
 /// </param>
 /// <param name="HeartbeatEvery">
 /// For this and the other timeouts see <see cref="HeartbeatSettings"/>: new values must be consistent with those that

@@ -53,7 +53,7 @@ internal static class ClusterCommands
         var addressPool = new Option<string?>("--address-pool")
         {
             Description =
-                "IPv4 address pool for container networks. Each node gets a /18 subnet from it. Existing networks keep their subnets",
+                "IPv4 address pool for container networks. Each node gets a /18 subnet from it. Refused while networks use the current pool",
             HelpName = "CIDR",
         };
         var heartbeat = CreateDurationOption(

@@ -13,7 +13,7 @@ using Gantry.Model.Settings;
 namespace Gantry.Manager.Features.Cluster;
 
 /// <summary>
-/// Changes the cluster-wide settings. They apply from now on: tasks stay where they are, networks keep their subnets.
+/// Changes the cluster-wide settings. They apply from now on: tasks stay where they are.
 /// </summary>
 internal sealed class UpdateClusterSettingsOperation(StateStore store, EncryptionKeyStore keys, TimeProvider time)
 {
@@ -114,7 +114,10 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, Encryptio
     {
         if (request.Strategy is SchedulingStrategy.Unrecognized)
             return "The strategy must be spread, binpack, roundrobin or epvm.";
-        if (request.AddressPool is { } pool && SubnetPool.ValidatePool(pool, state.Nodes) is { } unusable)
+        if (
+            request.AddressPool is { } pool
+            && (SubnetPool.ValidatePool(pool, state.Nodes) ?? FindStrandedNetworks(state, pool)) is { } unusable
+        )
             return unusable;
         if (request.NodeCertificateLife is { } lifetime && (lifetime < MinLifetime || lifetime > MaxLifetime))
             return "The lifetime of node certificates must be from 1 hour to 825 days.";
@@ -125,6 +128,28 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, Encryptio
         if (request.Mesh is NodeTrafficEncryptionMode.Unrecognized)
             return "The mesh must be wireguard or off.";
         return request.Rebalance is RebalanceMode.Unrecognized ? "The rebalancing mode must be manual or auto." : null;
+    }
+
+    // The mesh routes only the nodes' parts of the current pool.
+    private static string? FindStrandedNetworks(Snapshot state, string pool)
+    {
+        var (before, after) = (new SubnetPool(state.Settings.AddressPool), new SubnetPool(pool));
+        var stranded = (
+            from network in state.Networks
+            where network.Spec.Subnet is null
+            from node in state.Nodes
+            where
+                network.Subnets.TryGetValue(node.Id, out var subnet)
+                && before.IsInNodeRange(node.Index, subnet)
+                && !after.IsInNodeRange(node.Index, subnet)
+            select network.Name
+        )
+            .Distinct()
+            .Order(StringComparer.Ordinal)
+            .ToList();
+        return stranded is []
+            ? null
+            : $"These networks have addresses of the current pool, and could no longer reach other nodes: {string.Join(", ", stranded)}. Remove them and their stacks first, which keeps the volumes, and deploy again afterwards.";
     }
 
     private static HeartbeatSettings MergeHeartbeatSettings(ClusterSettings settings, ClusterUpdateRequest request)

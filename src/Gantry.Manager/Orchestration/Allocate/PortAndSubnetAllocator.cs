@@ -192,7 +192,10 @@ internal static class PortAndSubnetAllocator
             .. state.Networks.Select(n => n.Subnets.GetValueOrDefault(node.Id)).OfType<string>(),
             .. outsideSubnets.Known,
         ];
-        var foreign = node.ForeignRanges.Concat(node.RefusedRanges.Select(r => r.Subnet)).ToList();
+        var foreign = node
+            .ForeignRanges.Concat(node.RefusedRanges.Select(r => r.Subnet))
+            .Concat(HiddenSubnetFinder.FindRanges(state, node))
+            .ToList();
         return new SubnetPool(state.Settings.AddressPool, foreign: foreign).Allocate(
             node.Index,
             network.Spec.Name,

@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Allocate;
 using Gantry.Manager.Orchestration.Reconcile;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
@@ -82,7 +83,7 @@ internal static class NodeConditions
 
     private static Condition? FindNetworkProblem(Snapshot state, Node node) =>
         (NodeIsolationReconciler.FindProblem(state, node) ?? FindBrokenLinks(state, node)) is not { } problem
-            ? null
+            ? FindHiddenSubnet(state, node)
             : Create(
                 node,
                 ConditionType.NetworkUnavailable,
@@ -95,6 +96,17 @@ internal static class NodeConditions
             {
                 Since = node.IsolatedSince,
             };
+
+    private static Condition? FindHiddenSubnet(Snapshot state, Node node) =>
+        node.State == NodeState.Ready && HiddenSubnetFinder.Describe(state, node) is { } problem
+            ? Create(
+                node,
+                ConditionType.NetworkUnavailable,
+                ConditionReason.MeshDown,
+                problem,
+                $"Give that interface or network a range outside of {state.Settings.AddressPool}, or drain the node."
+            )
+            : null;
 
     // A node that reaches few others is named alone, not each of those others.
     private static string? FindBrokenLinks(Snapshot state, Node node) =>

@@ -144,6 +144,18 @@ public sealed class ClusterTests
     }
 
     [Fact]
+    public async Task Another_pool_is_refused_while_a_network_uses_the_current_one()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await rig.DeployShopAsync();
+
+        using var response = await rig.SendAsync(ClusterApi.Update.Bind(new(AddressPool: "172.20.0.0/14")));
+
+        var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
+        Assert.Contains("shop_default", problem.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_pool_too_small_for_the_existing_nodes_is_refused()
     {
         await using var rig = await ApiRig.StartAsync();

@@ -2,6 +2,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Services;
 using Gantry.Manager.Features.Stacks;
+using Gantry.Manager.Orchestration.Allocate;
 using Gantry.Manager.Orchestration.Planning.Explaining;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
@@ -34,6 +35,40 @@ public sealed class PortAndSubnetAllocatorTests
         Assert.StartsWith(
             "No free address range for network 'shop_default': address pool 10.128.0.0/18 has room for 1 nodes",
             network.Problem,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task A_range_that_another_machine_uses_is_avoided_and_reported_if_it_appears_later()
+    {
+        await using var rig = await ChangeRig.OpenAsync();
+        var id = await AddNodeAsync(rig, index: 0);
+        var other = rig.State.Find(id)! with
+        {
+            Id = IdGenerator.CreateSeeded(77).CreateNodeId(),
+            Name = "other",
+            Index = 1,
+        };
+        await rig.Store.UpdateAsync(
+            tx =>
+                tx.Put(
+                    other with
+                    {
+                        Availability = NodeAvailability.Drain,
+                        ForeignRanges = ["10.0.0.0/8", "10.128.0.0/18", "10.128.0.0/24"],
+                    }
+                ),
+            TestContext.Current.CancellationToken
+        );
+
+        await rig.DeployAsync(Shop([new NetworkSpec("shop_default")], Web(network: "shop_default")));
+
+        Assert.Equal("10.128.1.0/25", rig.State.FindNetwork("shop_default")!.Subnets[id]);
+        Assert.Null(HiddenSubnetFinder.Describe(rig.State, rig.State.Find(other.Id)!));
+        Assert.Contains(
+            "10.128.1.0/24",
+            HiddenSubnetFinder.Describe(rig.State, other with { ForeignRanges = ["10.128.1.0/24"] }),
             StringComparison.Ordinal
         );
     }
