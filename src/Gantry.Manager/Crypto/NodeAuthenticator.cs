@@ -65,7 +65,8 @@ internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, S
 
     // A replaced machine can get its place back by another replacement.
     private static bool IsRevoked(Snapshot state, NodeId id, string key) =>
-        state.Find(id)?.KeyHash != key && state.Settings.RevokedNodes?.Contains(new RevokedNode(id, key)) is true;
+        state.Find(id)?.KeyHash != key
+        && state.Settings.RevokedNodes?.Any(node => node.Id == id && node.KeyHash == key) is true;
 
     // The handshake has proved that the caller has the key of a current member.
     private static bool IsRenewal(Node node, VerifiedCertificate certificate, string? path) =>

@@ -90,12 +90,12 @@ public sealed record ClusterSettings(
 
     public HeartbeatSettings Liveness => ChosenLiveness ?? HeartbeatSettings.Default;
 
-    public ClusterSettings Revoke(Node node) =>
+    public ClusterSettings Revoke(Node node, DateTimeOffset now) =>
         this with
         {
             RevokedNodes =
             [
-                .. (RevokedNodes ?? []).Append(new RevokedNode(node.Id, node.KeyHash)).TakeLast(MaxRevokedNodes),
+                .. (RevokedNodes ?? []).Append(new RevokedNode(node.Id, node.KeyHash, now)).TakeLast(MaxRevokedNodes),
             ],
         };
 }

@@ -1,9 +1,12 @@
 using System.Security.Authentication;
 using System.Security.Cryptography;
+using Gantry.Doctor;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Dispatch;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Model.Users;
 using Gantry.Tests.Testing;
 using Gantry.Wire;
 using Gantry.Worker.Session.Https;
@@ -49,6 +52,79 @@ public sealed class JoinTests
         Assert.Contains(
             "already been used",
             Assert.Single(await rig.EventsAsync(EventType.NodeRefused)),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task A_removed_machine_needs_a_token_that_is_newer_than_its_removal()
+    {
+        await using var rig = await LinkRig.StartAsync();
+        var (token, folder) = (await rig.CreateTokenAsync(uses: 5), rig.NewFolder());
+        var client = new ClusterJoinClient(folder, LinkRig.Dialer);
+        await client.JoinAsync(rig.Manager, token, "web", "192.0.2.1", Ct);
+        var node = rig.Store.Current.Nodes.Single();
+        await rig.Store.UpdateAsync(
+            tx =>
+            {
+                tx.Remove(node.Id);
+                tx.Put(tx.State.Settings.Revoke(node, TimeProvider.System.GetUtcNow()));
+            },
+            Ct
+        );
+
+        await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+            client.JoinAsync(rig.Manager, token, "web", "192.0.2.1", Ct)
+        );
+        Assert.Empty(rig.Store.Current.Nodes);
+
+        await rig.JoinClusterAsync("web", folder);
+    }
+
+    [Fact]
+    public async Task The_doctor_finds_that_a_node_was_removed()
+    {
+        await using var rig = await LinkRig.StartAsync();
+        var node = await rig.JoinClusterAsync();
+        var probe = new ManagerProbe(rig.Manager, node, TimeProvider.System);
+        Assert.Null((await probe.ReadAsync(Ct)).Refusal);
+
+        await rig.Store.UpdateAsync(tx => tx.Remove(node.Id), Ct);
+
+        Assert.Contains("was removed", (await probe.ReadAsync(Ct)).Refusal, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_machine_in_the_range_of_the_containers_joins_only_if_the_first_one_is_there_too()
+    {
+        await using var rig = await LinkRig.StartAsync();
+        var (token, client) = (await rig.CreateTokenAsync(), new ClusterJoinClient(rig.NewFolder(), LinkRig.Dialer));
+        var refusal = await Assert.ThrowsAsync<WorkerConnectionException>(JoinAsync);
+        Assert.Contains("--address-pool", refusal.Message, StringComparison.Ordinal);
+
+        await new NodeRecordUpdater(rig.Store, TimeProvider.System).AdmitOwnAsync(
+            IdGenerator.CreateSeeded(9).CreateNodeId(),
+            "first",
+            "10.128.0.2",
+            Ct
+        );
+
+        await JoinAsync();
+
+        Task JoinAsync() => client.JoinAsync(rig.Manager, token, "web", "10.128.0.3", Ct);
+    }
+
+    [Fact]
+    public async Task The_token_of_a_former_administrator_is_rejected()
+    {
+        await using var rig = await LinkRig.StartAsync();
+        var token = await rig.CreateTokenAsync();
+
+        await rig.Store.UpdateAsync(tx => tx.Put(new User("ana", [new RoleGrant(Role.Operator)], default)), Ct);
+
+        Assert.Contains(
+            "no longer an administrator",
+            (await rig.AssertRejectedAsync(token)).Message,
             StringComparison.Ordinal
         );
     }

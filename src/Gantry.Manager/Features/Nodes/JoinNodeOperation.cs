@@ -1,6 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Users;
+using Gantry.Manager.Orchestration.Allocate;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -123,10 +126,31 @@ internal sealed class JoinNodeOperation(
                 "This join token has already been used. Create a new one with gantry node token create; --uses N allows several machines."
             );
 
-        return !isRepeated && FindIdentityProblem(tx.State, token, existing, request.Hostname) is { } problem
+        return
+            !isRepeated
+            && (
+                FindRevocation(tx.State, token, key)
+                ?? FindIdentityProblem(tx.State, token, existing, request.Hostname)
+                ?? FindAddressProblem(tx.State, request.Address)
+            )
+                is { } problem
             ? Reject(tx, request, now, problem)
             : Admit(tx, request, key, token, existing, now);
     }
+
+    // A machine keeps its token in its settings, so a removed one would join again at its next start.
+    private static string? FindRevocation(Snapshot state, JoinToken token, string key) =>
+        state.FindUser(token.CreatedBy) is { } user
+        && UserAccessResolver.Resolve(state, user).Access < AccessLevel.Admin
+            ? "The user who created this join token is no longer an administrator. Create a new one with gantry node token create."
+        : (state.Settings.RevokedNodes ?? []).Any(node => node.KeyHash == key && token.CreatedAt < node.RevokedAt)
+            ? "This machine was removed from the cluster after its join token was created. Create a new one with gantry node token create."
+        : null;
+
+    private static string? FindAddressProblem(Snapshot state, string address) =>
+        new SubnetPool(state.Settings.AddressPool).ConflictsWith(address)
+            ? $"The address of this machine, {address}, is in the range of the cluster's containers, {state.Settings.AddressPool}. Choose another range with 'gantry cluster update --address-pool'."
+            : null;
 
     private static string? FindIdentityProblem(Snapshot state, JoinToken token, Node? existing, string name)
     {
@@ -150,7 +174,7 @@ internal sealed class JoinNodeOperation(
     {
         var replaced = existing is null && token.Replaces is { } id ? tx.State.Find(id) : null;
         if (replaced is not null)
-            tx.Put(tx.State.Settings.Revoke(replaced));
+            tx.Put(tx.State.Settings.Revoke(replaced, now));
         var node = existing
             ?? replaced
             ?? new Node(

@@ -51,7 +51,7 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
             throw ApiProblemFactory.CreateRefused(loss);
 
         tx.Remove(id);
-        tx.Put(tx.State.Settings.Revoke(node));
+        tx.Put(tx.State.Settings.Revoke(node, now));
         tx.Remove(StoredObjectKey.FromImages(id));
         var tasks = tx.Base.CountReservingTasks(id);
         var rest = tasks == 0 ? "" : $" Its {(tasks == 1 ? "task is" : $"{tasks} tasks are")} replaced on other nodes.";
