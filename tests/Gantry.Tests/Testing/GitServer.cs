@@ -30,6 +30,9 @@ internal sealed class GitServer : IAsyncDisposable
     /// <summary>Where all requests are redirected to; null if they are served.</summary>
     public string? Redirect { get; set; }
 
+    /// <summary>Whether it ignores the client's request for a newer protocol, as a stock SSH server does.</summary>
+    public bool UsesFirstProtocol { get; set; }
+
     public int Requests => _requests;
 
     public string Authority => new Uri(_app.Urls.Single()).Authority;
@@ -117,7 +120,7 @@ internal sealed class GitServer : IAsyncDisposable
             {
                 ["GIT_PROJECT_ROOT"] = _folder.FullPath,
                 ["GIT_HTTP_EXPORT_ALL"] = "1",
-                ["GIT_PROTOCOL"] = request.Headers["Git-Protocol"],
+                ["GIT_PROTOCOL"] = UsesFirstProtocol ? "" : request.Headers["Git-Protocol"],
                 ["HTTP_CONTENT_ENCODING"] = request.Headers.ContentEncoding,
                 ["CONTENT_TYPE"] = request.ContentType,
                 ["REQUEST_METHOD"] = request.Method,

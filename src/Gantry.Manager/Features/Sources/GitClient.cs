@@ -81,7 +81,7 @@ internal sealed class GitClient(GitUrl origin, GitCredentials credentials, strin
         };
     }
 
-    /// <summary>Downloads one commit, without its history, into a new repository. It is then <c>FETCH_HEAD</c>.</summary>
+    /// <summary>Downloads one commit, if possible without its history, into a new repository. It is then <c>FETCH_HEAD</c>.</summary>
     /// <returns>The folder of the repository.</returns>
     public async Task<string> FetchAsync(GitUrl url, string revision, CancellationToken ct)
     {
@@ -90,7 +90,20 @@ internal sealed class GitClient(GitUrl origin, GitCredentials credentials, strin
 
         // Files must be exported as a checkout has them, whatever the repository's own attributes say.
         Folder.Write($"{repository}/info/attributes", "* -export-ignore -export-subst\n");
-        await RunAsync(repository, url, ["fetch", "--quiet", "--depth=1", "--no-tags", "--", url.Text, revision], ct);
+        string[] fetch = ["fetch", "--quiet", "--no-tags"];
+        try
+        {
+            await RunAsync(repository, url, [.. fetch, "--depth=1", "--", url.Text, revision], ct);
+        }
+        catch (GitException ex) when (ex.Message.Contains("unadvertised object", StringComparison.Ordinal))
+        {
+            // With git's first protocol, which a stock SSH server speaks, only the tip of a branch or a tag can be requested.
+            string[] all = ["refs/heads/*:refs/heads/*", "refs/tags/*:refs/tags/*"];
+            await RunAsync(repository, url, [.. fetch, "--", url.Text, .. all], ct);
+            await RunAsync(repository, null, ["cat-file", "-t", revision], ct);
+            Folder.Write($"{repository}/FETCH_HEAD", $"{revision}\n");
+        }
+
         return repository;
     }
 

@@ -179,6 +179,21 @@ public sealed class UntrustedRepositoryTests
     }
 
     [Fact]
+    public async Task A_submodule_behind_its_branch_is_fetched_from_a_server_that_offers_only_branches()
+    {
+        await using var shop = await FollowedShop.StartAsync();
+        shop.Git.UsesFirstProtocol = true;
+        await shop.Cluster.RunAsync(shop.Follow);
+        await shop.Git.CommitAsync("lib", [("page", "pinned")], "lib");
+        await shop.Git.RunAsync("git -c protocol.file.allow=always submodule -q add ../lib lib");
+        await shop.PushAsync("v2");
+        await shop.Git.CommitAsync("later", [("page", "later")], "lib");
+
+        Assert.Null((await shop.PollAsync()).Problem);
+        shop.AssertRuns("v2");
+    }
+
+    [Fact]
     public async Task Neither_a_submodule_nor_a_redirect_leads_to_a_host_that_is_not_allowed()
     {
         await using var shop = await FollowedShop.StartAsync();
