@@ -73,6 +73,16 @@ internal static class ServiceRollbackExtensions
     }
 
     /// <summary>
+    /// Returns a <see cref="Service.Generation"/> that no task has. After a rollback, some may have a later one than the service.
+    /// </summary>
+    public static int GetNextGeneration(this Snapshot state, Service service) =>
+        state
+            .GetRevisions(service.Id)
+            .Select(revision => revision.Container.Generation)
+            .Append(service.Generation)
+            .Max() + 1;
+
+    /// <summary>
     /// Before a blue-green switch, the restored tasks are still serving traffic and continue to do so.
     /// </summary>
     /// <returns>The rollout with which a rollback begins; null if it begins like any update.</returns>

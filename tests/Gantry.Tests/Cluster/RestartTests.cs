@@ -1,6 +1,7 @@
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Tests.Cluster.Simulation;
+using Gantry.Tests.Worker.Docker.Simulated;
 
 namespace Gantry.Tests.Cluster;
 
@@ -301,6 +302,33 @@ public sealed class RestartTests
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(90));
 
         Assert.NotEqual(before.Node, Assert.Single(cluster.RunningContainers()).Node);
+    }
+
+    [Fact]
+    public async Task A_restart_after_one_that_was_rolled_back_replaces_every_container_and_ends_the_condition()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await DeployAsync(
+            cluster,
+            "services: {web: {image: 'sim:runs', deploy: {replicas: 3, update_config: {order: stop-first, monitor: 1s}}}}"
+        );
+        var (gate, starts) = (cluster["one"].Engine.Gate, 0);
+        gate.Fault = call =>
+            call.Operation == "start container" && ++starts > 2
+                ? SimulatedErrorFactory.ServerError(call, "broken")
+                : null;
+        await cluster.RunAsync("service restart shop_web", ExitCode.DeploymentFailed);
+        gate.Fault = _ => null;
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(2));
+        var before = cluster.ListContainerIds();
+
+        await cluster.RunAsync("service restart shop_web");
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(2));
+
+        Assert.Empty(cluster.ListContainerIds().Intersect(before));
+        Assert.DoesNotContain(await cluster.ListConditionsAsync(), condition =>
+            condition.StartsWith("release_failed", StringComparison.Ordinal)
+        );
     }
 
     /// <returns>The first container of <c>web</c>, when it has run long enough to be restarted at once.</returns>

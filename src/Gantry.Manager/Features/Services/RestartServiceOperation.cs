@@ -3,6 +3,8 @@ using Gantry.Manager.State;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
+using Gantry.Model.Services;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Services;
 
@@ -26,7 +28,8 @@ internal sealed class RestartServiceOperation(ControlOperationExecutor executor)
 
             var next = service with
             {
-                Generation = service.Generation + 1,
+                Generation = context.Tx.State.GetNextGeneration(service),
+                Rollback = HasUndoneChange(context.Tx.State, service) ? service.Rollback : null,
                 HaltedRevision = null,
                 HaltReason = null,
                 UpdatedAt = context.Now,
@@ -39,4 +42,17 @@ internal sealed class RestartServiceOperation(ControlOperationExecutor executor)
                 $"restarted {service.FullName}"
             );
         });
+
+    // A restart tries an earlier restart again, but not a release that was rolled back.
+    private static bool HasUndoneChange(Snapshot state, Service service)
+    {
+        if (service.Rollback is not { IsOfStack: false } rollback)
+            return true;
+        var hash = CanonicalJson.ComputeHash(service.Container);
+        var undone = state.GetRevisions(service.Id).Where(revision => revision.Number > rollback.ToRevision).ToList();
+        return undone is []
+            || undone.Exists(revision =>
+                CanonicalJson.ComputeHash(revision.Container with { Generation = service.Generation }) != hash
+            );
+    }
 }

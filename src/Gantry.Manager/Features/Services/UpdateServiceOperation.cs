@@ -64,7 +64,7 @@ internal sealed class UpdateServiceOperation(
             var next = service with
             {
                 Overrides = MergeOverrides(state, service, request),
-                Generation = service.Generation + (request.Force ? 1 : 0),
+                Generation = request.Force ? state.GetNextGeneration(service) : service.Generation,
                 UpdatedAt = context.Now,
             };
             if (!request.Force && !service.IsHalted && IsSame(service, next))

@@ -64,7 +64,7 @@ internal static class DependentServiceRestarter
         var restarted = context.Tx.PutRevised(
             service with
             {
-                Generation = service.Generation + 1,
+                Generation = context.Tx.State.GetNextGeneration(service),
                 HaltedRevision = null,
                 HaltReason = null,
                 UpdatedAt = context.Now,
