@@ -97,7 +97,8 @@ internal sealed record NodeAssignments(
             PlainNetworks = stack?.PlainNetworks,
             AwaitsStartApproval = AwaitsStartApproval(state, task, service),
             StartTimeout = FindStartTimeout(task, service),
-            RoutePort = service?.FileSpec.FindMainPort(),
+            RoutePort = FindAwaitedPort(state, service),
+            IsOnlyReplica = IsOnlyReplica(service),
             KeepsAnonymousVolumes = task.Run is null,
             NeedsExclusiveStorage = service is not null && StorageSharing.NeedsHandover(service),
             DrainFor = GetDrainTimeout(state, task, service),
@@ -454,6 +455,23 @@ internal sealed record NodeAssignments(
         task.HostTask is { } id && state.Find(id) is { } host
             ? AssignedTask.FormatContainerName(host.Stack, host.Service, host.Slot, host.Id)
             : null;
+
+    // A sidecar in its network may be what listens, and that moves only after the old task has stopped.
+    private static int? FindAwaitedPort(Snapshot state, Service? service) =>
+        service?.FileSpec.FindMainPort() is { } port
+        && !state
+            .GetServices(service.Stack)
+            .Any(other => other.Spec.Container.Namespaces?.NetworkService == service.Name)
+            ? port
+            : null;
+
+    private static bool IsOnlyReplica(Service? service) =>
+        service
+            is {
+                OneOffOf: null,
+                WantedReplicas: 1,
+                Spec: { Mode: ServiceMode.Replicated, EndpointMode: null or EndpointMode.Vip, Autoscale: null },
+            };
 
     private static AssignedTask ToAssignment(ServiceTask task, ServiceRevision revision, Service? service) =>
         new(

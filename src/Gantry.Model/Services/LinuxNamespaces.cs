@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.Services;
 
 /// <summary>
@@ -29,6 +31,10 @@ public sealed record LinuxNamespaces
     /// <summary>The service with which it shares at least one of them; null: none.</summary>
     public string? OfService =>
         new[] { Network, Pid, Ipc }.Select(ParseServiceName).FirstOrDefault(name => name is not null);
+
+    /// <summary>The service whose network it uses; null: none.</summary>
+    [JsonIgnore]
+    public string? NetworkService => ParseServiceName(Network);
 
     /// <summary>The same, with each <c>service:NAME</c> replaced.</summary>
     /// <param name="container">Name of the container that runs for that service.</param>

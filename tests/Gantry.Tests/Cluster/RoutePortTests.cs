@@ -31,6 +31,22 @@ public sealed class RoutePortTests
     }
 
     [Fact]
+    public async Task A_service_whose_sidecar_listens_does_not_wait_for_the_port()
+    {
+        const string Stack = """
+            services:
+              vpn: {image: 'sim:runs', environment: {VERSION: old}, ports: ['8080:80']}
+              app: {image: 'sim:runs', network_mode: 'service:vpn'}
+            """;
+        await using var cluster = await StartAsync();
+        await cluster.DeployAsync("shop", Stack);
+
+        await cluster.DeployAsync("shop", Stack.Replace("old", "slow", StringComparison.Ordinal), "--timeout 1m");
+
+        Assert.Equal("slow", Assert.Single(cluster.RunningContainers("shop_vpn")).GetVariable("VERSION"));
+    }
+
+    [Fact]
     public async Task A_rollback_waits_for_the_port_too()
     {
         await using var cluster = await StartAsync();
