@@ -25,6 +25,31 @@ public sealed class ServiceNameTests(SharedServer shared) : IClassFixture<Shared
     private readonly ServerProcess _server = shared.Process;
 
     [Fact]
+    public async Task A_single_replica_can_listen_on_the_name_of_its_service_also_after_a_crash()
+    {
+        const string Listener = """
+            services:
+              broker:
+                image: busybox:1.36
+                command: [sh, -c, "httpd -p broker:80 -h /etc && echo listens && [ -e /ran ] && exec sleep 3600; touch /ran; exit 1"]
+                stop_grace_period: 0s
+            """;
+        var ct = TestContext.Current.CancellationToken;
+        var stack = RandomStack.CreateName("own");
+        await File.WriteAllTextAsync(Path.Combine(_server.Folder, "compose.yaml"), Listener, ct);
+
+        (await RunAsync(ct, "deploy", stack, "--yes", "--detach")).ExpectSuccess();
+
+        await _server.WaitUntilAsync(
+            async token => (await RunAsync(token, "logs", $"{stack}_broker")).Output.Split("listens").Length > 2,
+            Eventually.WaitTimeout,
+            "it has listened twice",
+            ct
+        );
+        (await RunAsync(ct, "stack", "rm", stack, "--yes")).ExpectSuccess();
+    }
+
+    [Fact]
     public async Task Services_with_dots_and_capitals_find_each_other_and_every_command_finds_them()
     {
         var ct = TestContext.Current.CancellationToken;
