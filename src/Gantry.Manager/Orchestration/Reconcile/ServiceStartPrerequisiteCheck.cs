@@ -73,7 +73,10 @@ internal static class ServiceStartPrerequisiteCheck
         var isEnough = condition switch
         {
             DependencyCondition.Started => tasks.Any(HasStarted),
-            DependencyCondition.Healthy => tasks.Count(t => t.IsInService) >= desired,
+
+            // A version that has run is being replaced, perhaps after the loss of a node that had one of the other's replicas too.
+            DependencyCondition.Healthy => tasks.Count(t => t.IsInService) >= desired
+                || (HasRun(state, service) && tasks.Exists(t => t.IsInService)),
             DependencyCondition.CompletedSuccessfully => CountCompleted(tasks) >= desired,
             DependencyCondition.Unrecognized => false,
             _ => throw new ArgumentOutOfRangeException(nameof(condition), condition, "No such condition."),
