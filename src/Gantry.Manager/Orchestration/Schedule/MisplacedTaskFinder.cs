@@ -1,5 +1,6 @@
 using System.Collections.ObjectModel;
 using Gantry.Manager.Orchestration.Schedule.Filters;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
@@ -10,7 +11,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 
 /// <summary>
 /// Finds running tasks that the placement rules of their service no longer allow on their node: the file was changed,
-/// or a label of the node. Pure.
+/// or a label of the node, or the data of a sidecar has moved. Pure.
 /// </summary>
 internal static class MisplacedTaskFinder
 {
@@ -18,18 +19,8 @@ internal static class MisplacedTaskFinder
 
     public static IReadOnlySet<TaskId> Find(Snapshot state, Service service, DateTimeOffset now)
     {
-        var placement = service.Spec.Placement;
-        if (
-            service.Spec.Mode != ServiceMode.Replicated
-            || placement
-                is {
-                    Constraints.Count: 0,
-                    Platform: null,
-                    MaxReplicasPerNode: 0,
-                    Affinities.Count: 0,
-                    AntiAffinities.Count: 0
-                }
-        )
+        var (placement, followsSidecars) = (service.Spec.Placement, FollowsSidecars(state, service));
+        if (service.Spec.Mode != ServiceMode.Replicated || !(followsSidecars || HasRules(placement)))
             return ReadOnlySet<TaskId>.Empty;
 
         var requirements = new LoadIndependentNodeRequirements(placement);
@@ -48,6 +39,10 @@ internal static class MisplacedTaskFinder
                 misplaced.UnionWith(onNode.OrderBy(t => t.Slot).Skip(placement.MaxReplicasPerNode).Select(t => t.Id));
         }
 
+        misplaced.UnionWith(
+            placed.Where(t => followsSidecars && IsAwayFromSidecars(state, service, t)).Select(t => t.Id)
+        );
+
         // Affinities hold when a task is placed: it does not follow a neighbour that moves later, only a changed file.
         if (service.AffinityChangedAt is { } changed)
             misplaced.UnionWith(
@@ -55,6 +50,27 @@ internal static class MisplacedTaskFinder
             );
         return misplaced;
     }
+
+    private static bool HasRules(Placement placement) =>
+        placement
+            is not {
+                Constraints.Count: 0,
+                Platform: null,
+                MaxReplicasPerNode: 0,
+                Affinities.Count: 0,
+                AntiAffinities.Count: 0
+            };
+
+    // Its own data comes first.
+    private static bool FollowsSidecars(Snapshot state, Service service) =>
+        VolumePlacementRules.FindSidecarHomes(state, service, slot: 1).Any()
+        && !state.GetUses(service).Any()
+        && HostFolderRules.FindPin(state, service) is null;
+
+    private static bool IsAwayFromSidecars(Snapshot state, Service service, ServiceTask task) =>
+        VolumePlacementRules.FindSidecarHomes(state, service, task.Slot).FirstOrDefault().Home
+            is { TakesTasks: true } home
+        && home.Id != task.NodeId;
 
     private static bool ViolatesAffinity(Snapshot state, ServiceTask task, DateTimeOffset now) =>
         PendingTaskScheduler

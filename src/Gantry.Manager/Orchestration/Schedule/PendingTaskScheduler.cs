@@ -255,7 +255,9 @@ internal sealed class PendingTaskScheduler
 
             // If a task finds no node and its message is unchanged, nothing is written, so the transaction may have
             // room for more.
-            var isOneByOne = VolumePlacementRules.HasPerSlotRules(service, revision.Container);
+            var isOneByOne =
+                VolumePlacementRules.HasPerSlotRules(service, revision.Container)
+                || VolumePlacementRules.FindSidecarHomes(_state, service, slot: 1).Any();
             for (var placed = 0; placed < alike.Count && !_tx.IsFull; )
             {
                 var fitting = alike.GetRange(placed, isOneByOne ? 1 : Math.Min(_tx.Room, alike.Count - placed));

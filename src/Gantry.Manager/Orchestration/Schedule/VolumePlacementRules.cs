@@ -22,14 +22,38 @@ internal static class VolumePlacementRules
             .GetVolumes(container)
             .Any(name => VolumeNameTemplate.IsTemplate(name) || VolumeUse.NeedsVolumePerNode(service.Spec));
 
-    /// <summary>Adds the rules of one slot to a request, for its volumes and its host folders.</summary>
+    /// <summary>Returns the volumes of the sidecars of a slot that have data, each with its node.</summary>
+    public static IEnumerable<(Volume Volume, Node Home)> FindSidecarHomes(Snapshot state, Service host, int slot) =>
+        from sidecar in state.GetServices(host.Stack)
+        where
+            sidecar is { IsRemoved: false, OneOffOf: null, Spec.Mode: ServiceMode.Replicated }
+            && sidecar.Spec.Container.SidecarOf == host.Name
+        from use in state.GetUses(sidecar, sidecar.Spec.Container, slot, node: null)
+        let node = use.FindHome(node: null) is { } home ? state.Find(home.Node) : null
+        where node is not null
+        select (use.Volume, node);
+
+    /// <summary>Adds the rules of one slot to a request, for its volumes, its host folders, and the volumes of its sidecars.</summary>
     public static PlacementRequest Apply(
         PlacementRequest request,
         Snapshot state,
         Service service,
         ContainerSpec container,
         int slot
-    ) => HostFolderPlacementRules.Apply(ApplyVolumes(request, state, service, container, slot), state, service);
+    )
+    {
+        request = HostFolderPlacementRules.Apply(
+            ApplyVolumes(request, state, service, container, slot),
+            state,
+            service
+        );
+        if (request.IsTiedToData || FindSidecarHomes(state, service, slot).ToList() is not [var (volume, home), ..])
+            return request;
+        var refusals = request.VolumeRefusals.ToDictionary();
+        foreach (var node in state.Nodes.Where(node => node.Id != home.Id))
+            refusals[node.Id] = VolumeFilter.DescribeRejection(volume.Name, [home], node);
+        return request with { VolumeRefusals = refusals, IsTiedToData = true };
+    }
 
     private static PlacementRequest ApplyVolumes(
         PlacementRequest request,
