@@ -217,6 +217,55 @@ public sealed class ContainerKeyTests
             Assert.Single(ComposeText.Web("network_mode: ''").Service().Container.Networks).Network
         );
 
+    [Theory]
+    [InlineData("{image: redis, command: redis-server /s.conf --sentinel}", "first second")]
+    [InlineData("{image: bitnami/redis-sentinel:7}", "first second")]
+    [InlineData("{image: sentinel-dashboard}", "")]
+    public void The_servers_of_a_Sentinel_have_no_virtual_address(string watcher, string expected)
+    {
+        var stack = ComposeText.Read(
+            $$"""
+            services:
+              app: {image: a, command: serve --host redis}
+              first: {image: 'redis:7'}
+              second: {image: a, command: /usr/bin/valkey-server --replicaof first 6379}
+              third: {image: redis, deploy: {endpoint_mode: vip} }
+              watcher: {{watcher}}
+            """
+        );
+
+        Assert.Equal(
+            expected,
+            string.Join(
+                ' ',
+                stack.AssertAccepted().Services.Where(s => s.EndpointMode == EndpointMode.Dnsrr).Select(s => s.Name)
+            )
+        );
+    }
+
+    [Fact]
+    public void Services_that_share_a_tmpfs_volume_follow_the_one_with_data()
+    {
+        var stack = ComposeText.Read(
+            """
+            services:
+              app: {image: a, volumes: ['socket:/s']}
+              db: {image: a, volumes: ['socket:/s', 'data:/d']}
+              other: {image: a, volumes: ['data:/d']}
+            volumes:
+              data: {}
+              socket: {driver_opts: {type: tmpfs, device: tmpfs}}
+            """
+        );
+
+        Assert.Equal(
+            ["app follows db"],
+            stack
+                .AssertAccepted()
+                .Services.SelectMany(s => s.Placement.Affinities.Select(a => $"{s.Name} follows {a.Service}"))
+        );
+    }
+
     [Fact]
     public void A_link_implies_a_dependency_with_restart_unless_one_is_declared()
     {
