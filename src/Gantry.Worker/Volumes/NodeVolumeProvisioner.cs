@@ -140,7 +140,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
             .ToList();
         if (users.Count > 0)
             throw new InvalidDataException(
-                $"Running containers use volume {volume}: {string.Join(", ", users)}. Stop them first."
+                $"Running containers use volume {volume}: {string.Join(", ", users)}. Stop them first: those of a stack with 'gantry stack stop'."
             );
     }
 

@@ -60,7 +60,7 @@ internal sealed class RemoteNodeInstaller(CommandContext context, MachineInstall
                 ExitCode.Conflict,
                 $"{target} is already a node: {known.Name} ({known.Id}), {known.State}. Nothing was changed.",
                 known.State == NodeState.Ready
-                    ? $"Change its labels with gantry node label {known.Name}; remove it with gantry node drain and gantry node rm."
+                    ? $"Change its labels with gantry node label {known.Name}, and its role with gantry node promote; remove it with gantry node drain and gantry node rm."
                     : "Run gantry doctor on that machine to see what is wrong."
             );
         }

@@ -21,8 +21,11 @@ internal static class ImportGrouping
     {
         var candidates = stacks.FindAll(stack => stack.Services.Count > 0 && FindImport(state, stack) is null);
         foreach (var name in names.Except(candidates.Select(stack => stack.Name)))
-            throw stacks.Find(stack => stack.Name == name) is { } known && FindImport(state, known) is not null
-                ? ApiProblemFactory.CreateConflict($"{name} is already imported. Hand it back with --undo.")
+            throw stacks.Find(stack => stack.Name == name) is { } known && FindImport(state, known) is { } import
+                ? ApiProblemFactory.CreateConflict(
+                    ImportRoutes.DescribeActive(state, import)
+                        ?? $"{name} is already imported. Hand it back with --undo."
+                )
                 : ApiProblemFactory.CreateNotFound(
                     $"Node {node.Name} has no stack or project '{name}' to import. It has: {(candidates.Count == 0 ? "none" : string.Join(", ", candidates.Select(stack => stack.Name)))}."
                 );

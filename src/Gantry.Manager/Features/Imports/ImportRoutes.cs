@@ -44,12 +44,16 @@ internal sealed class ImportRoutes(StateStore store, ImportPlanReader plans, IdG
         return request.ReadBody();
     }
 
+    /// <returns>Null if no operation works on the import.</returns>
+    public static string? DescribeActive(Snapshot state, StackImport import) =>
+        state.GetLatestBatch(import.Subject).Find(operation => operation.IsActive) is { } active
+            ? $"Operation {active.Id} is still working on {import.Stacks[0]}. Wait for it, or cancel it."
+            : null;
+
     private static void RequireIdle(Snapshot state, StackImport import)
     {
-        if (state.GetLatestBatch(import.Subject).Find(operation => operation.IsActive) is { } active)
-            throw ApiProblemFactory.CreateConflict(
-                $"Operation {active.Id} is still working on {import.Stacks[0]}. Wait for it, or cancel it."
-            );
+        if (DescribeActive(state, import) is { } problem)
+            throw ApiProblemFactory.CreateConflict(problem);
     }
 
     private static int EnqueueImports(ChangeContext change, List<PlannedImport> groups)
