@@ -1,7 +1,7 @@
-using Gantry.Manager.Orchestration.Allocate;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
+using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
 using Gantry.Wire;
@@ -38,8 +38,11 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
             tx =>
             {
                 var settings = tx.State.Settings;
-                if (!tx.State.Nodes.Any() && new SubnetPool(settings.AddressPool).ConflictsWith(address))
-                    tx.Put(settings with { AddressPool = SubnetPool.AlternativePool });
+                if (
+                    !tx.State.Nodes.Any()
+                    && NodeSubnetCalculator.FindNodeIndex(settings.AddressPool, address) is not null
+                )
+                    tx.Put(settings with { AddressPool = ClusterSettings.AlternativeAddressPool });
                 foreach (var earlier in tx.State.Nodes.Where(n => n.IsManager && n.Id != id).ToList())
                     tx.Put(earlier with { IsManager = false });
                 tx.Put((tx.State.Find(id) ?? CreateNode(tx.State, id, hostname, address)) with { IsManager = true });

@@ -1,3 +1,5 @@
+using Gantry.Model.Networks;
+
 namespace Gantry.Manager.State;
 
 /// <summary>Gives a new node a unique name and a unique part of the address pool.</summary>
@@ -14,9 +16,18 @@ internal static class NodeNameAndIndexAllocator
             return name;
         }
 
-        public int FindFreeNodeIndex()
+        /// <param name="address">Of a machine that is no node yet.</param>
+        public int FindFreeNodeIndex(string? address = null)
         {
-            var taken = state.Nodes.Select(n => n.Index).ToHashSet();
+            var pool = state.Settings.AddressPool;
+
+            // The mesh would take the route to a machine whose own address is in a node's part of the pool.
+            var taken = state
+                .Nodes.Select(n => n.Address)
+                .Append(address)
+                .Select(own => NodeSubnetCalculator.FindNodeIndex(pool, own))
+                .Concat(state.Nodes.Select(n => (int?)n.Index))
+                .ToHashSet();
             return Enumerable.Range(0, int.MaxValue).First(i => !taken.Contains(i));
         }
     }

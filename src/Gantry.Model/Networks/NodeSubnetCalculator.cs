@@ -15,6 +15,12 @@ public static class NodeSubnetCalculator
     /// </summary>
     private const uint OwnFromEnd = 127;
 
+    /// <summary>Returns the index of the node whose part of the pool has this address; null if it is outside, or no address.</summary>
+    public static int? FindNodeIndex(string pool, string? address) =>
+        Ipv4Range.TryParse($"{address}/32", out var own) && Ipv4Range.Parse(pool) is var whole && whole.Overlaps(own)
+            ? (int)((own.First - whole.First) >> (32 - PrefixLength))
+            : null;
+
     /// <param name="pool">CIDR, IPv4.</param>
     /// <param name="nodeIndex"><c>Node.Index</c>.</param>
     public static IPNetwork GetNodeRange(string pool, int nodeIndex) =>

@@ -17,6 +17,9 @@ public sealed record ClusterSettings(
 {
     public const string DefaultAddressPool = "10.128.0.0/9";
 
+    /// <summary>For a first machine whose own address is in the default pool, as in Google Cloud's default network.</summary>
+    public const string AlternativeAddressPool = "10.64.0.0/10";
+
     private const int MaxRevokedNodes = 100;
 
     /// <summary>

@@ -95,23 +95,30 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public async Task A_machine_in_the_range_of_the_containers_joins_only_if_the_first_one_is_there_too()
+    public async Task The_containers_of_no_node_get_the_address_of_a_machine()
     {
         await using var rig = await LinkRig.StartAsync();
-        var (token, client) = (await rig.CreateTokenAsync(), new ClusterJoinClient(rig.NewFolder(), LinkRig.Dialer));
-        var refusal = await Assert.ThrowsAsync<WorkerConnectionException>(JoinAsync);
+        var token = await rig.CreateTokenAsync(uses: 3);
+        await JoinAsync("10.128.0.3");
+        Assert.Equal(1, rig.Store.Current.Nodes.Single().Index);
+
+        var refusal = await Assert.ThrowsAsync<WorkerConnectionException>(() => JoinAsync("10.128.64.3"));
+
         Assert.Contains("--address-pool", refusal.Message, StringComparison.Ordinal);
 
-        await new NodeRecordUpdater(rig.Store, TimeProvider.System).AdmitOwnAsync(
-            IdGenerator.CreateSeeded(9).CreateNodeId(),
-            "first",
-            "10.128.0.2",
-            Ct
-        );
+        Task JoinAsync(string address) =>
+            new ClusterJoinClient(rig.NewFolder(), LinkRig.Dialer).JoinAsync(rig.Manager, token, "web", address, Ct);
+    }
 
-        await JoinAsync();
+    [Fact]
+    public async Task A_first_machine_in_the_default_pool_gets_another_pool()
+    {
+        await using var rig = await LinkRig.StartAsync();
+        var id = IdGenerator.CreateSeeded(9).CreateNodeId();
 
-        Task JoinAsync() => client.JoinAsync(rig.Manager, token, "web", "10.128.0.3", Ct);
+        await new NodeRecordUpdater(rig.Store, TimeProvider.System).AdmitOwnAsync(id, "first", "10.128.0.2", Ct);
+
+        Assert.Equal("10.64.0.0/10", rig.Store.Current.Settings.AddressPool);
     }
 
     [Fact]

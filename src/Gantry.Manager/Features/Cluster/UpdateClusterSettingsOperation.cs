@@ -149,7 +149,7 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, Encryptio
             .ToList();
         return stranded is []
             ? null
-            : $"These networks have addresses of the current pool, and could no longer reach other nodes: {string.Join(", ", stranded)}. Remove them and their stacks first, which keeps the volumes, and deploy again afterwards.";
+            : $"These networks have addresses of the current pool, and would be cut off from other nodes, also from later ones: {string.Join(", ", stranded)}. Remove them and their stacks first, which keeps the volumes, and deploy again afterwards.";
     }
 
     private static HeartbeatSettings MergeHeartbeatSettings(ClusterSettings settings, ClusterUpdateRequest request)

@@ -3,11 +3,11 @@ using System.Text;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Users;
-using Gantry.Manager.Orchestration.Allocate;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
+using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Wire;
 
@@ -148,8 +148,10 @@ internal sealed class JoinNodeOperation(
         : null;
 
     private static string? FindAddressProblem(Snapshot state, string address) =>
-        new SubnetPool(state.Settings.AddressPool).ConflictsWith(address)
-            ? $"The address of this machine, {address}, is in the range of the cluster's containers, {state.Settings.AddressPool}. Choose another range with 'gantry cluster update --address-pool'."
+        NodeSubnetCalculator.FindNodeIndex(state.Settings.AddressPool, address) is { } index
+        && state.Nodes.All(node => node.Address != address)
+        && state.Nodes.FirstOrDefault(node => node.Index == index) is { } owner
+            ? $"The address of this machine, {address}, is in the range of the containers of node {owner.Name}. Give it another address, or choose another range with 'gantry cluster update --address-pool'."
             : null;
 
     private static string? FindIdentityProblem(Snapshot state, JoinToken token, Node? existing, string name)
@@ -184,7 +186,7 @@ internal sealed class JoinNodeOperation(
                 NodeAvailability.Active,
                 request.Address,
                 ReportedNodeProperties.Unknown,
-                tx.State.FindFreeNodeIndex(),
+                tx.State.FindFreeNodeIndex(request.Address),
                 now
             );
 

@@ -14,18 +14,11 @@ namespace Gantry.Manager.Orchestration.Allocate;
 internal sealed class SubnetPool
 {
     public const string DefaultPool = "10.128.0.0/9";
-
-    /// <summary>For a first machine whose own address is in the default pool, as in Google Cloud's default network.</summary>
-    public const string AlternativePool = "10.64.0.0/10";
-
     public const int DefaultNodePrefix = NodeSubnetCalculator.PrefixLength;
     public const int DefaultNetworkPrefix = 25;
 
     // A smaller network has no room for a gateway and a container.
     private const int MaxNetworkPrefixLength = 29;
-
-    /// <summary>Nodes take the lowest free parts, so a cluster of the supported size uses no others.</summary>
-    private const int UsedParts = 64;
 
     private readonly Ipv4Range _pool;
     private readonly int _nodePrefix;
@@ -128,10 +121,6 @@ internal sealed class SubnetPool
         && part.First <= range.First
         && range.Last <= part.Last;
 
-    /// <summary>Whether a machine with this address would be cut off, because containers get the same addresses.</summary>
-    public bool ConflictsWith(string address) =>
-        Enumerable.Range(0, Math.Min(MostNodes, UsedParts)).Any(index => IsInNodeRange(index, $"{address}/32"));
-
     /// <summary>Whether a subnet that a file asks for may be used on a node.</summary>
     /// <returns>The reason for refusal, or null if the subnet is allowed.</returns>
     public string? ValidateSubnet(string subnet, IReadOnlyList<string> taken)
@@ -155,7 +144,10 @@ internal sealed class SubnetPool
             return $"'{pool}' is not a valid IPv4 network. Use CIDR notation without host bits, for example {DefaultPool}.";
         if (range.PrefixLength > DefaultNodePrefix)
             return $"Address pool {pool} is too small: each node needs a /{DefaultNodePrefix}. Use a prefix length of at most {DefaultNodePrefix}.";
-        if (nodes.FirstOrDefault(node => new SubnetPool(pool).ConflictsWith(node.Address)) is { } inside)
+        if (
+            nodes.FirstOrDefault(node => NodeSubnetCalculator.FindNodeIndex(pool, node.Address) is not null) is
+            { } inside
+        )
             return $"Address pool {pool} contains {inside.Address}, the address of node {inside.Name}. Choose a range that your network does not use.";
         var (capacity, highest) = (
             new SubnetPool(pool).MostNodes,
