@@ -75,7 +75,7 @@ public sealed class BackupSeries(IBackupStorage storage, string folder, string e
                 && !(time <= LastRestore?.ConfirmedAt)
             )
             .Select(storage.GetLocation)
-            .FirstOrDefault(location => !own.Contains(location));
+            .FirstOrDefault(location => !own.Select(Path.GetFileName).Contains(Path.GetFileName(location)));
 
     /// <summary>Returns the paths of the backups, newest first.</summary>
     public async Task<IEnumerable<string>> ListAsync(CancellationToken ct) =>

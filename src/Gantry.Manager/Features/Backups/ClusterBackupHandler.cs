@@ -101,9 +101,8 @@ internal sealed partial class ClusterBackupHandler(
                 return;
 
             // A failed attempt may have left a backup that the status does not name.
-            var status = plan.Status;
-            if ((status.Problem is null ? status.LastSuccessAt : status.LastAttemptAt) is { } after)
-                foreign = await OpenSeries(s3).FindForeignAsync(status.Locations, after, backupTime, ct);
+            if (plan.Status is { Problem: null, LastSuccessAt: { } after })
+                foreign = await OpenSeries(s3).FindForeignAsync(plan.Status.Locations, after, backupTime, ct);
             await AddAsync(s3);
         }
 

@@ -82,7 +82,14 @@ internal sealed class VolumeBackupHandler(
             backups.Add(
                 latest?.CreatedAt >= backupTime
                     ? latest.Id
-                    : await SaveAsync(plan, repository, volumes, latest, attempt, ct)
+                    : await SaveAsync(
+                        plan,
+                        repository,
+                        volumes,
+                        repository.Record.IsDamaged ? null : latest,
+                        attempt,
+                        ct
+                    )
             );
             await catalog.ExpireAsync(repository, backups[^1], BackupRetention.IsApproved(attempt.State, service), ct);
         }
