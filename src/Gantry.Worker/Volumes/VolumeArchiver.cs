@@ -39,6 +39,15 @@ internal sealed class VolumeArchiver(
             var found = await Task.WhenAll(command.Names.Select(name => engine.Volumes.InspectAsync(name, ct)));
             if (command.MustBePlain)
                 Array.ForEach(found, volumes.RequirePlain);
+            if (
+                Array.Find(found, volume =>
+                    VolumeFolder.Find(volume)?.ReadMarker()?.State == VolumeCopyState.Incomplete
+                ) is
+                { } partial
+            )
+                throw new InvalidDataException(
+                    $"Volume {partial.Name} is incomplete, because a restore has not finished. Restore it again before you back it up."
+                );
             if (command.MaxPause is { } limit)
                 await SendPausedAsync(found, limit, stream, ct);
             else
@@ -91,13 +100,23 @@ internal sealed class VolumeArchiver(
             if (mustBePlain)
                 volumes.RequirePlain(found);
             if (existing is not null)
+            {
+                ThrowIfTooLarge(existing, spec, checkedFile.Length, ct);
                 warning = await new VolumeRestoreGuard(volumes, time).PrepareAsync(
                     existing,
                     spec,
                     stopsTasks: isForced,
                     ct
                 );
-            await WriteAsync(found, checkedFile, write => ReplaceAsync(found, spec, write), ct);
+            }
+
+            await WriteAsync(found, checkedFile, write => ReplaceAsync(found, spec, () =>
+                    {
+                        // A volume that was just created must be marked as incomplete.
+                        if (existing is null)
+                            ThrowIfTooLarge(found, spec, checkedFile.Length, ct);
+                        return write();
+                    }), ct);
         });
         volumes.RequestReport();
         await stream.WriteMessageAsync(new VolumeOperationResult(problem) { Warning = warning }, ct);
@@ -237,6 +256,31 @@ internal sealed class VolumeArchiver(
         }
 
         volumes.Markers.Write(volume, marker => VolumeCopyRules.GetRestoredMarker(spec, marker));
+    }
+
+    // The present files are deleted first, so a restore that runs out of space would leave neither version.
+    private static void ThrowIfTooLarge(VolumeDetails volume, VolumeSpec spec, long bytes, CancellationToken ct)
+    {
+        if (VolumeFolder.Find(volume) is not { HasPlainData: true } local)
+            return;
+        var room = new DriveInfo(local.ParentPath).AvailableFreeSpace;
+        if (room < bytes && Directory.Exists(local.DataPath) && !VolumeCopyRules.MustPreserve(spec, local.ReadMarker()))
+        {
+            using var root = local.OpenData();
+            FolderScanner.Scan(
+                root,
+                file =>
+                    room += file.Content is { } content
+                        ? FileExtent.FindAll(content, file.Entry.Bytes).Sum(extent => extent.Length)
+                        : 0,
+                ct
+            );
+        }
+
+        if (room < bytes)
+            throw new InvalidDataException(
+                $"The backup needs {bytes >> 20} MiB of disk space, but there is room for only {room >> 20} MiB. Free some, or use another node."
+            );
     }
 
     private static void Extract(Stream archive, VolumeFolder folder, CancellationToken ct)

@@ -95,6 +95,32 @@ public sealed class Ext4BackupTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_archive_that_does_not_fit_changes_nothing()
+    {
+        await using var shop = await Shop.StartAsync("{}", nodes: 1, volumesFolder: Disk);
+        var ballast = shop.Home.GetVolumePath("shop_data", "ballast");
+        await File.WriteAllBytesAsync(
+            ballast,
+            RandomNumberGenerator.GetBytes(MostOfTheDisk),
+            TestContext.Current.CancellationToken
+        );
+        await shop.RunAsync("volume backup shop_data data.tar --pause");
+        await shop.RunAsync("volume restore shop_data data.tar --force --yes");
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        File.Move(ballast, shop.Home.GetVolumePath("shop_log", "ballast"));
+        shop.Write("second");
+
+        var refusal = await shop.RunAsync("volume restore shop_data data.tar --force --yes", ExitCode.Error);
+
+        Assert.Contains("there is room for only", refusal, StringComparison.Ordinal);
+        Assert.Equal(["second", "second"], Shop.Read(shop.Home));
+
+        await shop.RunAsync("volume restore other data.tar --node one --yes", ExitCode.Error);
+        refusal = await shop.RunAsync("volume backup other other.tar --node one", ExitCode.Error);
+        Assert.Contains("is incomplete", refusal, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Idle_volumes_are_saved_without_a_pause_unless_they_change_meanwhile()
     {
         await using var shop = await Shop.StartAsync(
