@@ -165,6 +165,37 @@ public sealed class DangerTests
     }
 
     [Fact]
+    public async Task A_stack_is_not_removed_with_a_volume_that_another_stack_uses()
+    {
+        await using var shop = await Shop.StartAsync("{}", nodes: 1);
+        await shop.Cluster.DeployAsync(
+            "report",
+            "services: {job: {image: 'sim:runs', volumes: ['shop_log:/log']}}\nvolumes: {shop_log: {external: true}}"
+        );
+
+        Assert.Contains(
+            "report_job",
+            await shop.RunAsync("stack rm shop --volumes --yes", ExitCode.Error),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Nothing_is_restored_into_a_volume_whose_removal_waits_for_a_node()
+    {
+        await using var shop = await Shop.StartAsync("{}");
+        await shop.RunAsync("volume backup shop_data data.tar --pause");
+        shop.Home.PowerOff();
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+        await shop.RunAsync("stack rm shop --volumes --yes --detach");
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        var refusal = await shop.RunAsync("volume restore shop_data data.tar --node one --use --yes", ExitCode.Error);
+
+        Assert.Contains("is being removed", refusal, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_advice_for_an_empty_start_leaves_the_remaining_volumes_alone()
     {
         await using var shop = await Shop.StartAsync("{backup: {schedule: 'off'}}", nodes: 1);

@@ -1,4 +1,5 @@
 using Gantry.Manager.Changes;
+using Gantry.Manager.State;
 using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Manager.Features.Stacks;
@@ -28,6 +29,9 @@ internal sealed class RemoveStackOperation(ControlOperationExecutor executor)
         if (stack.IsRemoved && (!volumes || stack.RemovesVolumes))
             return context.ReportUnchanged(name, service: null, $"Stack '{name}' is already being removed.");
 
+        if (volumes && FindOtherUse(context.Tx.State, name) is { } problem)
+            return new StackChangeOutcome.Rejected(problem);
+
         var kept = context
             .Tx.State.GetVolumes(name)
             .Where(volume => volume.Nodes.Count > 0)
@@ -39,4 +43,17 @@ internal sealed class RemoveStackOperation(ControlOperationExecutor executor)
             Warnings = volumes && kept.Count > 0 ? [ProjectVolumeName.DescribeKept(kept)] : [],
         };
     }
+
+    // The removal would wait for that service, and then delete what it has written meanwhile.
+    private static string? FindOtherUse(Snapshot state, string stack) =>
+        (
+            from volume in state.GetVolumes(stack)
+            from service in state.Services
+            where
+                service.Stack != stack
+                && !service.IsRemoved
+                && state.FindStack(service.Stack) is not { IsRemoved: true }
+            where service.Spec.Container.GetVolumeNames().Contains(volume.Name)
+            select $"Volume {volume.Name} is also used by service {service.FullName}. Remove that first, or leave out --volumes."
+        ).FirstOrDefault();
 }

@@ -71,6 +71,9 @@ internal static class VolumeLocator
     /// </returns>
     public static string? FindRestoreObstacle(Snapshot state, string volume, Node? node, bool isForced)
     {
+        if (state.FindVolume(volume) is { IsRemoved: true } removed)
+            return $"Volume {volume} is being removed, which would delete the restored data too. "
+                + $"The removal waits for {string.Join(", ", removed.Nodes.Select(id => state.GetNodeName(id)))}: check it with 'gantry node ls'.";
         var isShared = state.FindVolume(volume) is { } existing && !state.IsLocal(existing);
         var services = FindUsers(state, volume, isShared ? null : node);
         if (services.Count == 0 || (isForced && !isShared))
