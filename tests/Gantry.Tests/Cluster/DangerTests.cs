@@ -3,6 +3,7 @@ using Gantry.Model.Api;
 using Gantry.Tests.Cluster.Backups;
 using Gantry.Tests.Cluster.Simulation;
 using Gantry.Tests.Worker.Docker.Simulated;
+using Gantry.Worker.Docker;
 
 namespace Gantry.Tests.Cluster;
 
@@ -149,18 +150,29 @@ public sealed class DangerTests
         Assert.Contains($"gantry volume backup {copy} ", refusal.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Another_PGDATA_is_refused_until_the_files_are_there()
+    [Theory]
+    [InlineData($"{Data}, environment: {{PGDATA: /var/lib/postgresql/data/pg}}", "pg")]
+    [InlineData(
+        "volumes: [{type: volume, source: data, target: /var/lib/postgresql/data, volume: {subpath: pg}}]",
+        "pg"
+    )]
+    [InlineData("volumes: ['data:/var/lib/postgresql']", "18/docker")]
+    public async Task Another_data_folder_is_refused_until_the_files_are_there(string keys, string folder)
     {
         await using var cluster = await TestCluster.StartAsync();
+        await cluster["one"].StopAsync();
+        cluster["one"].Engine.Version = EngineApiVersion.Newest;
+        await cluster["one"].StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
         await cluster.DeployAsync("shop", Compose($"db: {{image: 'sim:runs', {Data}}}"));
         var root = cluster["one"].GetVolumePath("shop_data", "");
         await File.WriteAllTextAsync($"{root}/PG_VERSION", "15", TestContext.Current.CancellationToken);
-        var moved = Compose($"db: {{image: 'sim:runs', {Data}, environment: {{PGDATA: /var/lib/postgresql/data/pg}}}}");
+        var moved = Compose($"db: {{image: 'sim:runs', {keys}}}");
 
-        await cluster.DeployAsync("shop", moved, exitCode: ExitCode.Error);
+        var refusal = await cluster.DeployAsync("shop", moved, exitCode: ExitCode.Error);
+        Assert.Contains("empty-start", refusal.Error, StringComparison.Ordinal);
 
-        File.Move($"{root}/PG_VERSION", $"{Directory.CreateDirectory($"{root}/pg")}/PG_VERSION");
+        File.Move($"{root}/PG_VERSION", $"{Directory.CreateDirectory($"{root}/{folder}")}/PG_VERSION");
         await cluster.DeployAsync("shop", moved);
     }
 

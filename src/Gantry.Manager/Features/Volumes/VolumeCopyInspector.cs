@@ -95,6 +95,11 @@ internal sealed class VolumeCopyInspector(StateStore store, NodeClient nodeClien
             choices.Add(
                 $"Volume {uses.Key} exists already, and it is unknown which copy has the current data. {string.Join("; ", await DescribeCopiesAsync(uses.Key, ct))}. "
                     + $"Choose one with 'gantry volume use {uses.Key} --node NODE', or start empty with 'gantry volume reset {uses.Key}'. Then deploy again."
+                    + string.Concat(
+                        EmptyStartFinder
+                            .DescribeCopies(store.Current, uses.Key)
+                            .Select(advice => $" Another copy may be newer. {advice}")
+                    )
             );
         }
 

@@ -28,23 +28,53 @@ internal static class EmptyStartFinder
             CopyId = string.Join(' ', copies.Select(copy => copy.Id)),
         };
 
-    /// <summary>Finds the PostgreSQL services that would look for their data in another folder of the same volume.</summary>
+    /// <summary>Says how to use the standby and kept copies of a volume, in one sentence for each kind.</summary>
+    public static IEnumerable<string> DescribeCopies(Snapshot state, string volume) =>
+        FindOnNodes(state).Where(copy => copy.Volume == volume).Select(copy => copy.Advice);
+
+    /// <summary>Finds the services that would look for their database in another folder of the same volume.</summary>
     public static IEnumerable<SuspectedDanger> FindMovedDataFolders(DeclaredStack before, DeclaredStack after) =>
         from service in after.Services
-        let path = GetPostgresFolder(service)
-        where before.Find(service.Name) is { } old && GetPostgresFolder(old) != path
+        let old = before.Find(service.Name)
+        where old is not null
         from mount in DeclaredStack.GetVolumeMounts(service)
-        let target = mount.Target.TrimEnd('/')
-        where $"{path}/".StartsWith($"{target}/", StringComparison.Ordinal)
+        let previous = DeclaredStack
+            .GetVolumeMounts(old)
+            .Where(other =>
+                other.Source == mount.Source && (other.Target == mount.Target || HasPostgresFolder(service, mount))
+            )
+            .MaxBy(other => other.Target == mount.Target)
+        let folder = GetDataFolder(service, mount)
+        where previous is not null && GetDataFolder(old, previous) != folder
+        where HasPostgresFolder(service, mount) || previous.Subpath != mount.Subpath
         select new SuspectedDanger(
             Danger.EmptyStart,
             mount.Source!,
-            $"{service.FullName} would create an empty database in {path}, beside the one in volume {mount.Source}. Keep PGDATA as it was, or stop the service and move its files first."
+            $"{service.FullName} would create an empty database in the folder /{folder} of volume {mount.Source}, beside the one that it has. Keep PGDATA and the mount as they were, or stop the service and move its files first."
         )
         {
-            NeedsDatabaseIn = "/",
-            NeedsNoDatabaseAt = $"{mount.Subpath}{path[target.Length..]}".Trim('/'),
+            NeedsDatabaseIn = $"/{previous.Subpath?.Trim('/')}",
+            IsNewFolder = path =>
+                path == folder || MayBeImageFolder(service, mount, GetDataFolder(old, previous), path),
         };
+
+    // Without PGDATA in the file, the image chooses a folder below the mount.
+    private static bool MayBeImageFolder(Service service, Mount mount, string before, string path) =>
+        !service.Spec.Container.Environment.ContainsKey("PGDATA")
+        && IsWithin(path, mount.Subpath?.Trim('/') ?? "")
+        && (before is "" ? path is not "" : !IsWithin(path, before));
+
+    private static bool IsWithin(string path, string folder) =>
+        folder is "" || $"{path}/".StartsWith($"{folder}/", StringComparison.Ordinal);
+
+    /// <returns>The folder of the volume in which the service looks for its data, such as <c>18/docker</c>.</returns>
+    private static string GetDataFolder(Service service, Mount mount) =>
+        $"{mount.Subpath?.TrimEnd('/')}{(HasPostgresFolder(service, mount) ? GetPostgresFolder(service)[mount.Target.TrimEnd('/').Length..] : "")}".Trim(
+            '/'
+        );
+
+    private static bool HasPostgresFolder(Service service, Mount mount) =>
+        $"{GetPostgresFolder(service)}/".StartsWith($"{mount.Target.TrimEnd('/')}/", StringComparison.Ordinal);
 
     private static string GetPostgresFolder(Service service) =>
         service.Spec.Container.Environment.GetValueOrDefault("PGDATA", "/var/lib/postgresql/data").TrimEnd('/');

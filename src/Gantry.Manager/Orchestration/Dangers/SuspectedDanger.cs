@@ -17,8 +17,8 @@ internal sealed record SuspectedDanger(string Kind, string Subject, string Messa
     /// <summary>It is a danger only if a node finds a database in this folder of the volume, such as <c>/</c>.</summary>
     public string? NeedsDatabaseIn { get; init; }
 
-    /// <summary>It is no danger if a node finds a database in exactly this folder, such as <c>18/docker</c>.</summary>
-    public string? NeedsNoDatabaseAt { get; init; }
+    /// <summary>It is no danger if a node finds a database in a folder that this accepts, such as <c>18/docker</c>.</summary>
+    public Predicate<string>? IsNewFolder { get; init; }
 
     /// <summary>Identifies the copies that the danger is about; null if it is about the current data.</summary>
     public string? CopyId { get; init; }
@@ -30,7 +30,7 @@ internal sealed record SuspectedDanger(string Kind, string Subject, string Messa
         var databases = answers.SelectMany(copy => copy.DatabaseFolders ?? []).ToList();
         if (NeedsDatabaseIn is { } folder)
             return databases.Exists(path => path.StartsWith(folder, StringComparison.Ordinal))
-                && !databases.Exists(path => path.Trim('/') == NeedsNoDatabaseAt);
+                && !databases.Exists(path => IsNewFolder?.Invoke(path.Trim('/')) is true);
 
         // A copy that could not be measured may have data.
         var isEmpty =

@@ -189,7 +189,7 @@ internal sealed class StandbyTarget(NodeVolumeProvisioner volumes, TimeProvider 
                 VolumeFolder.GetPlain(found)
             ),
             var other => throw new InvalidDataException(
-                $"It has a volume {other.Name} that is not a standby copy. Remove that volume, or give it another name."
+                $"It has a volume {other.Name} that is not a standby copy of this cluster. It may have the data of an earlier one: save it with 'gantry volume backup' before you remove it."
             ),
         };
 
