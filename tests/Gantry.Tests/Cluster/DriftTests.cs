@@ -1,3 +1,4 @@
+using Gantry.Cli.Output;
 using Gantry.Tests.Cluster.Simulation;
 
 namespace Gantry.Tests.Cluster;
@@ -6,6 +7,23 @@ namespace Gantry.Tests.Cluster;
 [Collection(nameof(InProcess))]
 public sealed class DriftTests
 {
+    private const string Tmpfs = "{driver_opts: {type: tmpfs, device: tmpfs}}";
+
+    [Theory]
+    [InlineData("{}", Tmpfs)]
+    [InlineData(Tmpfs, "{}")]
+    public async Task An_existing_volume_cannot_become_another_kind_of_storage(string before, string after)
+    {
+        const string Compose = "services: {web: {image: 'sim:runs', volumes: ['data:/d']}}\nvolumes:\n  data: ";
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose + before);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
+
+        var refusal = await cluster.DeployAsync("shop", Compose + after, exitCode: ExitCode.Error);
+
+        Assert.Contains("another kind of storage", refusal.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Changed_network_and_volume_options_cause_warnings_until_the_resources_are_recreated()
     {

@@ -7,6 +7,7 @@ using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Networks;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
@@ -276,7 +277,22 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
                 { Stack: var owner }
             )
                 yield return $"Volume '{volume.Name}' belongs to {DescribeStack(owner, hidesOwners)}. Rename it, or mark it as external to share it.";
+            if (FindOtherKind(state, volume) is { } node)
+                yield return $"Volume '{volume.Name}' exists on node {node.Name} as another kind of storage, and Docker cannot change a volume. Give the new one another name, and copy the data.";
         }
+    }
+
+    // The node would go on using its volume, while placement and backups follow the file. What is deployed already stays valid.
+    private static Node? FindOtherKind(Snapshot state, VolumeSpec desired)
+    {
+        return desired.SharedOn is not null || (state.FindVolume(desired.Name) is { } stored && !Differs(stored.Spec))
+            ? null
+            : state.Nodes.FirstOrDefault(node =>
+                node.MadeVolumes?.Any(made => made.Name == desired.Name && Differs(made)) is true
+            );
+
+        bool Differs(VolumeSpec other) =>
+            (other.IsLocal, other.IsPersistent) != (desired.IsLocal, desired.IsPersistent);
     }
 
     private static bool CanNameSameVolume(string one, string other) =>

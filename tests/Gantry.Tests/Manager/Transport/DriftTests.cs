@@ -13,7 +13,7 @@ public sealed class DriftTests
     private const string Web = """
         services: {web: {image: web:1, networks: [back], volumes: [data:/data]}}
         networks: {back: {internal: true, driver_opts: {com.docker.network.driver.mtu: "1400"}}}
-        volumes: {data: {driver_opts: {type: tmpfs, o: "password=secret-1"}}}
+        volumes: {data: {driver_opts: {type: ext4, o: "password=secret-1"}}}
         """;
 
     private static readonly VolumeSpec PlainVolume = new("shop_data");
