@@ -68,6 +68,8 @@ internal sealed partial class StoreCertificateOperation(StateStore store, DataKe
 
         if (next.ValidUntil <= now)
             throw ApiProblemFactory.CreateRefused($"The certificate expired at {next.ValidUntil:u}.");
+        if (FindLostHost(tx.State, before, next) is { } lost)
+            throw ApiProblemFactory.CreateRefused(lost);
         tx.Put(next);
         tx.AddEvent(
             actor.CreateEvent(
@@ -78,6 +80,29 @@ internal sealed partial class StoreCertificateOperation(StateStore store, DataKe
         );
         return next;
     }
+
+    private static string? FindLostHost(
+        Snapshot state,
+        StoredIngressCertificate before,
+        StoredIngressCertificate next
+    ) =>
+        (
+            from service in state.Services
+            where !service.IsRemoved
+            from route in service.Spec.Ingress
+            where route.Tls == next.Name
+            from host in route.Hosts
+            where Covers(before, host) && !Covers(next, host)
+            select $"The new certificate is not valid for {host}, for which {service.FullName} uses the present one. Store it under another name, or remove that host from the route first."
+        ).FirstOrDefault();
+
+    private static bool Covers(StoredIngressCertificate certificate, string host) =>
+        certificate
+            .Hosts.Intersect(
+                [host, GeneratedIngressCertificateNames.GetWildcard(host)],
+                StringComparer.OrdinalIgnoreCase
+            )
+            .Any();
 
     [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9._-]{0,62}\z")]
     private static partial Regex NameRegex();
