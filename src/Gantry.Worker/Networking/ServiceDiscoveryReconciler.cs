@@ -296,14 +296,24 @@ internal sealed partial class ServiceDiscoveryReconciler(
         var ours = _ours ?? await ports.ReadRoutedPortsAsync(ct);
         var mesh = _mesh;
         var routes = state.GetReachableRoutes(mesh);
-        var result = PortRouteMappingResult.Create(routes, state.Networks, _ => null);
+
+        // A service may have taken the port while this node was alone. Its route would cut off all other nodes.
+        var meshPort = mesh is { Plan.IsEncrypted: true }
+            ? state.Mesh?.Nodes.FirstOrDefault(node => node.Range == $"{mesh.Plan.Own}")?.Port
+            : null;
+        string? FindMesh(PortRoute route) =>
+            route.Protocol == PortProtocol.Udp && route.Port == meshPort ? "Gantry's mesh" : null;
+        var result = PortRouteMappingResult.Create(routes, state.Networks, FindMesh);
         if (!result.Routes.Routes.All(r => ours.Contains(r.Key)))
         {
             var listening = await host.ReadListeningPortsAsync(ct);
             result = PortRouteMappingResult.Create(routes, state.Networks, route =>
-                ours.Contains(route.Key)
-                    ? null
-                    : listening.FindHolder(route.HostIp, route.Port, route.Protocol, [.. dns.Bound, .. ipv6.Bound])
+                FindMesh(route)
+                ?? (
+                    ours.Contains(route.Key)
+                        ? null
+                        : listening.FindHolder(route.HostIp, route.Port, route.Protocol, [.. dns.Bound, .. ipv6.Bound])
+                )
             );
         }
 

@@ -88,6 +88,20 @@ public sealed class NodeFailureTests
     }
 
     [Fact]
+    public async Task The_mesh_takes_its_port_back_from_a_service_when_a_second_node_joins()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("vpn", "services: {wg: {image: 'sim:runs', ports: ['51820:51820/udp']}}");
+        Assert.Single(cluster["one"].Kernel.Rules.Routes);
+
+        await cluster.JoinAsync(cluster.AddMachine());
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
+
+        Assert.All(cluster.Nodes, node => Assert.Empty(node.Kernel.Rules.Routes));
+        Assert.NotEmpty(await cluster.ListConditionsAsync());
+    }
+
+    [Fact]
     public async Task The_tasks_of_a_machine_that_is_powered_off_run_elsewhere_and_get_its_traffic()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3);

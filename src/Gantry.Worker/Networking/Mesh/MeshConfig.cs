@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using System.Text.RegularExpressions;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Wire;
@@ -10,7 +11,7 @@ namespace Gantry.Worker.Networking.Mesh;
 /// <param name="Own">This node's part of the address pool.</param>
 /// <param name="OwnBlocks">Further addresses of this node's containers, CIDR: <see cref="MeshNode.Blocks"/>.</param>
 /// <param name="Others">The nodes that this node can reach.</param>
-internal sealed record MeshConfig(
+internal sealed partial record MeshConfig(
     IPNetwork Own,
     IReadOnlyList<string> OwnBlocks,
     bool IsEncrypted,
@@ -60,10 +61,24 @@ internal sealed record MeshConfig(
     public bool IsOwn(IPAddress address) =>
         Own.Contains(address) || OwnBlocks.Any(b => IPNetwork.Parse(b).Contains(address));
 
+    /// <summary>Leaves out the peers whose key or port WireGuard would refuse, together with all others.</summary>
+    public MeshConfig WithoutInvalidPeers() =>
+        this with
+        {
+            Others =
+            [
+                .. Others
+                    .Where(node =>
+                        node.Port is > 0 and <= IPEndPoint.MaxPort && KeyRegex().IsMatch(node.PublicKey ?? "")
+                    )
+                    .DistinctBy(node => node.PublicKey),
+            ],
+        };
+
     /// <summary>The configuration for <c>wg syncconf</c>.</summary>
     /// <param name="found">
     /// The public keys of peers that keep their observed endpoint. Behind NAT, it differs from the endpoint that they
-    /// advertise.
+    /// advertise. A peer without an endpoint can still connect to this node.
     /// </param>
     public string FormatWireGuardConfig(WireGuardKey key, IReadOnlySet<string>? found = null)
     {
@@ -95,6 +110,10 @@ internal sealed record MeshConfig(
             .Select(line => line.Split('\t'))
             .Where(peer => peer is [_, _, _, _, not "0", ..])
             .Select(peer => peer[0]);
+
+    // 32 bytes in Base64.
+    [GeneratedRegex(@"\A[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=\z")]
+    private static partial Regex KeyRegex();
 
     private static string JoinSorted(IEnumerable<string> ranges) =>
         string.Join(',', ranges.Order(StringComparer.Ordinal));

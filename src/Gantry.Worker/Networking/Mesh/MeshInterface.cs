@@ -37,6 +37,9 @@ internal sealed class MeshInterface(string name, WireGuardKey? key, TimeProvider
     /// <summary>How long a change that leaves the routes as they are, such as a removed peer, can stay unrepaired.</summary>
     private static readonly TimeSpan ComparisonInterval = TimeSpan.FromSeconds(30);
 
+    /// <summary>Longer than one attempt of the resolver, so that a second name server is tried.</summary>
+    private static readonly TimeSpan ResolveTimeout = TimeSpan.FromSeconds(6);
+
     private (MeshConfig Config, string Routes, long At)? _compared;
 
     // True at first: the previous process may have left the address behind.
@@ -110,7 +113,11 @@ internal sealed class MeshInterface(string name, WireGuardKey? key, TimeProvider
         var isChanged = !Exists(name);
         if (isChanged)
             await RemoveLoopbackAddressAsync(ct);
-        isChanged |= await EncryptAsync(config, key ?? throw CreateNotInstalledError("the wg command is missing"), ct);
+        isChanged |= await EncryptAsync(
+            config.WithoutInvalidPeers(),
+            key ?? throw CreateNotInstalledError("the wg command is missing"),
+            ct
+        );
         return await ApplyRoutesAsync(config, name, ct) || isChanged;
     }
 
@@ -145,13 +152,22 @@ internal sealed class MeshInterface(string name, WireGuardKey? key, TimeProvider
             ? shown.Output
             : "";
         var isChanged = moved.Count > 0 || !config.IsIn(dump, secret);
-        if (isChanged)
+        if (isChanged || _encrypted is null || _addresses.Length < config.Others.Count)
+        {
+            // wg would resolve the names too, and fail for all peers if one has no address.
+            var resolved = await Task.WhenAll(config.Others.Select(node => TryResolveAddressAsync(node, ct)));
+            var peers = config.Others.Zip(resolved, (node, address) => node with { Address = $"{address}" }).ToList();
+            var withoutEndpoint = MeshConfig
+                .ParseConnectedPeers(dump)
+                .Except(moved)
+                .Concat(peers.Where(peer => peer.Address is "").Select(peer => peer.PublicKey!));
             await SyncAsync(
-                config.FormatWireGuardConfig(secret, MeshConfig.ParseConnectedPeers(dump).Except(moved).ToHashSet()),
+                (config with { Others = peers }).FormatWireGuardConfig(secret, withoutEndpoint.ToHashSet()),
                 ct
             );
-        if (isChanged || _encrypted is null)
-            _addresses = await Task.WhenAll(config.Others.Select(node => ResolveAddressAsync(node, ct)));
+            _addresses = [.. resolved.OfType<IPAddress>()];
+        }
+
         _encrypted = config;
         await LimitMtuAsync(config, ct);
         return isChanged;
@@ -279,6 +295,18 @@ internal sealed class MeshInterface(string name, WireGuardKey? key, TimeProvider
             return BitConverter.ToInt32(mtu);
         }
         catch (SocketException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<IPAddress?> TryResolveAddressAsync(MeshNode node, CancellationToken ct)
+    {
+        try
+        {
+            return await ResolveAddressAsync(node, ct).WaitAsync(ResolveTimeout, time, ct);
+        }
+        catch (Exception ex) when (ex is NetworkingException or TimeoutException or ArgumentException)
         {
             return null;
         }

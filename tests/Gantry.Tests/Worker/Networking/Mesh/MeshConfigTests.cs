@@ -48,6 +48,15 @@ public sealed class MeshConfigTests
     }
 
     [Fact]
+    public void A_peer_that_WireGuard_would_refuse_does_not_take_the_others_with_it()
+    {
+        var good = _other with { PublicKey = Convert.ToBase64String(new byte[32]) };
+        var config = Plan() with { Others = [_other, good with { Port = 0 }, good, good with { Name = "copy" }] };
+
+        Assert.Equal([good], config.WithoutInvalidPeers().Others);
+    }
+
+    [Fact]
     public void A_peer_may_send_only_from_its_own_range()
     {
         var text = Plan().FormatWireGuardConfig(Key);
