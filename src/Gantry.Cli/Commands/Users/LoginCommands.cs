@@ -5,6 +5,7 @@ using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
+using Gantry.Model.Users;
 
 namespace Gantry.Cli.Commands.Users;
 
@@ -98,6 +99,7 @@ internal static class LoginCommands
             if (target.Token is not { } token)
                 throw CliException.CreateUsageError($"You are not logged in to {target}.");
             await context.Api.SendAsync(LoginApi.LogOut, ct);
+            var isAdminToken = !EncodedCredential.TryParse(token, out _);
             var file = CliContextFile.FromEnvironment(context.Environment.Variable);
             file.Update(contexts =>
                 contexts with
@@ -105,7 +107,11 @@ internal static class LoginCommands
                     Contexts = [.. contexts.Contexts.Select(c => c.Token == token ? c with { Token = null } : c)],
                 }
             );
-            context.Printer.WriteLine($"Logged out of {target}.");
+            context.Printer.WriteLine(
+                isAdminToken
+                    ? $"Deleted the admin token of {target} from this machine. It stays valid until 'gantry token revoke admin'."
+                    : $"Logged out of {target}."
+            );
             return ExitCode.Ok;
         });
 

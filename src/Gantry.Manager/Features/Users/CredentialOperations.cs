@@ -40,9 +40,6 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
     /// </summary>
     public string? FirstUserCode => store.Current.HasFirstUser() ? null : _firstUserCode;
 
-    /// <summary>The ID by which the admin token is revoked.</summary>
-    public CredentialId AdminTokenId => AdminCredential.GetId(store.Current);
-
     public bool IsAdminTokenRevoked => store.Current.Settings.IsAdminTokenRevoked;
 
     /// <returns>Null if the text does not match a valid credential.</returns>

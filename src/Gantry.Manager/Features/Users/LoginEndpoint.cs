@@ -106,8 +106,7 @@ internal sealed class LoginEndpoint(
     public async Task LogOutAsync(HttpContext http, CancellationToken ct)
     {
         var caller = http.Caller;
-        var used = caller.Name == UserCredentialItem.AdminName ? credentialOperations.AdminTokenId : caller.Credential;
-        if (used is { } credential)
+        if (caller.Credential is { } credential)
             await credentialOperations.RevokeAsync(credential, new RequestContext(caller), ct);
         http.Response.Cookies.Delete(SessionCookie.Name, SessionCookie.CreateOptions(time.GetUtcNow()));
         http.Response.StatusCode = StatusCodes.Status204NoContent;

@@ -157,18 +157,17 @@ public sealed class RemoteClientTests
         }
     }
 
-    [Theory]
-    [InlineData("token revoke admin")]
-    [InlineData("logout")]
-    public async Task The_admin_token_is_listed_until_it_is_revoked(string command)
+    [Fact]
+    public async Task The_admin_token_is_listed_until_it_is_revoked()
     {
         await using var rig = await LinkRig.StartAsync();
         using TempFolder home = new(),
             copyHome = new();
         var (client, copy) = (CreateClient(rig, home), CreateClient(rig, copyHome));
+        Assert.Contains("stays valid", (await RunAsync(client, "logout --context here")).Out, StringComparison.Ordinal);
         Assert.Matches("admin +admin +token .* never", (await RunAsync(copy, "token ls --context here")).Out);
 
-        await RunAsync(client, $"{command} --context here");
+        await RunAsync(copy, "token revoke admin --context here");
 
         await RunAsync(copy, "token ls --context here", ExitCode.Unauthorised);
     }
