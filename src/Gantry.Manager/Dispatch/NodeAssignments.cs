@@ -97,7 +97,8 @@ internal sealed record NodeAssignments(
             PlainNetworks = stack?.PlainNetworks,
             AwaitsStartApproval = AwaitsStartApproval(state, task, service),
             StartTimeout = FindStartTimeout(task, service),
-            RoutePort = FindAwaitedPort(state, service),
+            RoutePort = service?.FileSpec.FindMainPort(),
+            HasNetworkSidecar = HasNetworkSidecar(state, service),
             IsOnlyReplica = IsOnlyReplica(service),
             KeepsAnonymousVolumes = task.Run is null,
             NeedsExclusiveStorage = service is not null && StorageSharing.NeedsHandover(service),
@@ -456,14 +457,11 @@ internal sealed record NodeAssignments(
             ? AssignedTask.FormatContainerName(host.Stack, host.Service, host.Slot, host.Id)
             : null;
 
-    // A sidecar in its network may be what listens, and that moves only after the old task has stopped.
-    private static int? FindAwaitedPort(Snapshot state, Service? service) =>
-        service?.FileSpec.FindMainPort() is { } port
-        && !state
+    private static bool HasNetworkSidecar(Snapshot state, Service? service) =>
+        service?.FileSpec.FindMainPort() is not null
+        && state
             .GetServices(service.Stack)
-            .Any(other => other.Spec.Container.Namespaces?.NetworkService == service.Name)
-            ? port
-            : null;
+            .Any(other => !other.IsRemoved && other.Spec.Container.Namespaces?.NetworkService == service.Name);
 
     private static bool IsOnlyReplica(Service? service) =>
         service

@@ -9,6 +9,9 @@ internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider t
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(10);
 
+    /// <summary>A sidecar moves only after the old task has stopped, so a wait for its port would never end.</summary>
+    private static readonly TimeSpan SidecarTimeout = TimeSpan.FromSeconds(30);
+
     private long? _closedSince;
     private int? _openedPort;
 
@@ -26,11 +29,14 @@ internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider t
         if (HasOtherMainPort(task))
             _openedPort = null;
         var isUnknown = _openedPort is null && task.RoutePort is not null && container.Phase == ContainerPhase.Running;
-        if (isUnknown && context.IsListening(container.Pid, task.RoutePort))
+        if (isUnknown && (IsLeftToSidecar(task) || context.IsListening(container.Pid, task.RoutePort)))
             _openedPort = task.RoutePort;
         _closedSince = isUnknown && _openedPort is null ? _closedSince ?? time.GetTimestamp() : null;
         return _closedSince is not null;
     }
+
+    private bool IsLeftToSidecar(AssignedTask task) =>
+        task.HasNetworkSidecar && _closedSince is { } since && time.GetElapsedTime(since) >= SidecarTimeout;
 
     // A port that the service has given up still counts: the task serves it until its replacement listens on the new one.
     private bool HasOtherMainPort(AssignedTask task) =>

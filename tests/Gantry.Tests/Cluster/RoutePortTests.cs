@@ -31,7 +31,7 @@ public sealed class RoutePortTests
     }
 
     [Fact]
-    public async Task A_service_whose_sidecar_listens_does_not_wait_for_the_port()
+    public async Task A_service_whose_sidecar_listens_stops_waiting_for_the_port()
     {
         const string Stack = """
             services:
@@ -41,7 +41,7 @@ public sealed class RoutePortTests
         await using var cluster = await StartAsync();
         await cluster.DeployAsync("shop", Stack);
 
-        await cluster.DeployAsync("shop", Stack.Replace("old", "slow", StringComparison.Ordinal), "--timeout 1m");
+        await cluster.DeployAsync("shop", Stack.Replace("old", "slow", StringComparison.Ordinal), "--timeout 2m");
 
         Assert.Equal("slow", Assert.Single(cluster.RunningContainers("shop_vpn")).GetVariable("VERSION"));
     }
