@@ -4,8 +4,8 @@ using Gantry.Model.Volumes;
 namespace Gantry.Compose.Mapping;
 
 /// <summary>
-/// Keeps services that mount the same tmpfs volume together, as for a socket, because each node has its own. A service with
-/// affinities in its file is left as it is.
+/// Keeps services that mount the same tmpfs volume together, as for a socket, because each node has its own. It is only a
+/// preference, which gives way to data and constraints. A service with affinities in its file is left as it is.
 /// </summary>
 internal static class TmpfsAffinityMapper
 {
@@ -27,7 +27,10 @@ internal static class TmpfsAffinityMapper
             && first.Name != service.Name
                 ? service with
                 {
-                    Placement = service.Placement with { Affinities = [new ServiceAffinity(first.Name)] },
+                    Placement = service.Placement with
+                    {
+                        Affinities = [new ServiceAffinity(first.Name, NodePreferenceMapper.MaxWeight)],
+                    },
                 }
                 : service
         );

@@ -30,6 +30,28 @@ public sealed class DependentServiceTests
     }
 
     [Fact]
+    public async Task Services_that_share_a_tmpfs_volume_start_on_one_node_and_leave_it_together()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 4);
+        await cluster.RunAsync("node cordon one");
+        await cluster.DeployAsync(
+            "shop",
+            """
+            services:
+              app: {image: 'sim:runs', volumes: ['socket:/s']}
+              proxy: {image: 'sim:runs', volumes: ['socket:/s']}
+              worker: {image: 'sim:runs', volumes: ['socket:/s']}
+            volumes: {socket: {driver_opts: {type: tmpfs, device: tmpfs}}}
+            """
+        );
+        Assert.Single(cluster.RunningContainers().DistinctBy(container => container.Node)).Node.PowerOff();
+
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(3, Assert.Single(cluster.RunningContainers().GroupBy(container => container.Node)).Count());
+    }
+
+    [Fact]
     public async Task A_service_stays_with_the_data_of_its_sidecar_and_follows_it()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 2);

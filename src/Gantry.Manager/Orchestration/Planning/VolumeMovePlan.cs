@@ -113,7 +113,15 @@ internal sealed class VolumeMovePlan
     // Affinities between the services still hold if they move together.
     private List<(string, PlacementRejection)> FindRejections(DateTimeOffset now)
     {
-        var services = Uses.Where(use => use.Service.OneOffOf is null).DistinctBy(use => use.Service.Id).ToList();
+        var users = Uses.Where(use => use.Service.OneOffOf is null).Select(use => (use.Service, use.Slot)).ToList();
+
+        // The service that a sidecar runs beside follows its data.
+        var hosts =
+            from user in users
+            let host = _state.FindService(user.Service.Stack, user.Service.Spec.Container.SidecarOf ?? "")
+            where host is not null
+            select (Service: host, user.Slot);
+        var services = users.Concat(hosts).DistinctBy(use => use.Service.Id).ToList();
         return
         [
             .. from use in services

@@ -68,8 +68,7 @@ internal static class MisplacedTaskFinder
         && HostFolderRules.FindPin(state, service) is null;
 
     private static bool IsAwayFromSidecars(Snapshot state, Service service, ServiceTask task) =>
-        VolumePlacementRules.FindSidecarHomes(state, service, task.Slot).FirstOrDefault().Home
-            is { TakesTasks: true } home
+        VolumePlacementRules.FindSidecarHomes(state, service, task.Slot).FirstOrDefault().Home is { } home
         && home.Id != task.NodeId;
 
     private static bool ViolatesAffinity(Snapshot state, ServiceTask task, DateTimeOffset now) =>

@@ -22,15 +22,19 @@ internal static class VolumePlacementRules
             .GetVolumes(container)
             .Any(name => VolumeNameTemplate.IsTemplate(name) || VolumeUse.NeedsVolumePerNode(service.Spec));
 
-    /// <summary>Returns the volumes of the sidecars of a slot that have data, each with its node.</summary>
+    /// <summary>
+    /// Returns the volumes of the sidecars of a slot, each with the node that has its data. While that node takes no tasks, the
+    /// service runs elsewhere without its sidecar.
+    /// </summary>
     public static IEnumerable<(Volume Volume, Node Home)> FindSidecarHomes(Snapshot state, Service host, int slot) =>
         from sidecar in state.GetServices(host.Stack)
         where
             sidecar is { IsRemoved: false, OneOffOf: null, Spec.Mode: ServiceMode.Replicated }
             && sidecar.Spec.Container.SidecarOf == host.Name
+        where slot <= sidecar.Spec.Replicas
         from use in state.GetUses(sidecar, sidecar.Spec.Container, slot, node: null)
         let node = use.FindHome(node: null) is { } home ? state.Find(home.Node) : null
-        where node is not null
+        where node is { TakesTasks: true }
         select (use.Volume, node);
 
     /// <summary>Adds the rules of one slot to a request, for its volumes, its host folders, and the volumes of its sidecars.</summary>
