@@ -198,7 +198,11 @@ internal static class NodeDrainCommand
         // The last change says that the node is empty, but others that came with it may not have arrived yet.
         foreach (var waiting in await monitor.RefreshAsync(ct))
             context.Printer.WriteWarning($"{waiting.Task}: {waiting.Why}");
-        context.Printer.WriteLine(context.IsQuiet ? node.Id.ToString() : $"{node.Name} is empty.");
+        context.Printer.WriteLine(
+            context.IsQuiet
+                ? node.Id.ToString()
+                : $"{node.Name} runs no tasks. It may still have data: 'gantry node rm' checks that."
+        );
         return ExitCode.Ok;
     }
 

@@ -42,7 +42,10 @@ public sealed class DrainTests
         var result = await new CliRun(server).RunAsync("node", "drain", "n1");
 
         Assert.Equal(
-            (0, "shop_web.1: it is stopping\nshop_web.1: still\nn1 is empty.\n"),
+            (
+                0,
+                "shop_web.1: it is stopping\nshop_web.1: still\nn1 runs no tasks. It may still have data: 'gantry node rm' checks that.\n"
+            ),
             (result.ExitCode, result.Out)
         );
         Assert.Equal(
