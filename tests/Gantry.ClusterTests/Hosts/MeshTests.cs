@@ -272,7 +272,7 @@ public sealed class MeshTests
     public async Task A_machine_is_reachable_after_its_address_changes()
     {
         await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);
-        var (worker, first, stack) = (cluster.Workers[0], cluster.ServerMachine, RandomStack.CreateName("moved"));
+        var (worker, stack) = (cluster.Workers[0], RandomStack.CreateName("moved"));
         await worker.KillAsync(Ct);
         worker.DetectsAddress = true;
         worker.StartAgain();
@@ -292,16 +292,28 @@ public sealed class MeshTests
             () => cluster.FormatDiagnosticsAsync($"a node has the address {moved}"),
             Ct
         );
+        await WaitUntilAllAnswerAsync(cluster, stack);
+    }
+
+    [Fact]
+    public async Task A_machine_whose_name_does_not_resolve_does_not_break_the_mesh()
+    {
+        await using var cluster = await LabCluster.StartAsync(workers: 2, Ct);
+        var (worker, stack) = (cluster.Workers[1], RandomStack.CreateName("named"));
+        await worker.KillAsync(Ct);
+        worker.DetectsAddress = true;
+
+        worker.StartAgain("--advertise", "nowhere.test");
+
         await Eventually.HoldsAsync(
-            AreAllReachedAsync,
+            async ct => (await cluster.Server.Api.GetNodesAsync(ct)).Items.Any(n => n.Address == "nowhere.test"),
             Eventually.WaitTimeout,
-            () => cluster.FormatDiagnosticsAsync("both replicas answer"),
+            () => cluster.FormatDiagnosticsAsync("a node has the name as its address"),
             Ct
         );
-
-        async Task<bool> AreAllReachedAsync(CancellationToken ct) =>
-            await GetAddressesAsync(first, stack, "tasks.web") is { Count: 2 } both
-            && both.SequenceEqual(await Task.WhenAll(both.Select(a => RequestAsync(first, stack, a))));
+        await cluster.WaitUntilReadyAsync(Eventually.WaitTimeout, Ct);
+        await cluster.Server.DeployAndWaitAsync(stack, Stranger, Ct);
+        await WaitUntilAllAnswerAsync(cluster, stack);
     }
 
     [Fact]
@@ -497,6 +509,19 @@ public sealed class MeshTests
         async Task<string> RequestAsync(string address) =>
             await neighbour.RunAsync(Ct, "sh", "-c", Asking("busybox nc", address));
     }
+
+    private static async Task WaitUntilAllAnswerAsync(LabCluster cluster, string stack) =>
+        await Eventually.HoldsAsync(
+            async _ =>
+                await GetAddressesAsync(cluster.ServerMachine, stack, "tasks.web") is var all
+                && all.Count == cluster.Lab.Machines.Count
+                && all.SequenceEqual(
+                    await Task.WhenAll(all.Select(a => RequestAsync(cluster.ServerMachine, stack, a)))
+                ),
+            Eventually.WaitTimeout,
+            () => cluster.FormatDiagnosticsAsync("all replicas answer"),
+            Ct
+        );
 
     private static async Task<IReadOnlyList<string>> GetAddressesAsync(LabMachine machine, string stack, string name)
     {

@@ -154,23 +154,32 @@ internal sealed class MeshInterface(string name, WireGuardKey? key, TimeProvider
         var isChanged = moved.Count > 0 || !config.IsIn(dump, secret);
         if (isChanged || _encrypted is null || _addresses.Length < config.Others.Count)
         {
-            // wg would resolve the names too, and fail for all peers if one has no address.
             var resolved = await Task.WhenAll(config.Others.Select(node => TryResolveAddressAsync(node, ct)));
-            var peers = config.Others.Zip(resolved, (node, address) => node with { Address = $"{address}" }).ToList();
-            var withoutEndpoint = MeshConfig
-                .ParseConnectedPeers(dump)
-                .Except(moved)
-                .Concat(peers.Where(peer => peer.Address is "").Select(peer => peer.PublicKey!));
-            await SyncAsync(
-                (config with { Others = peers }).FormatWireGuardConfig(secret, withoutEndpoint.ToHashSet()),
-                ct
-            );
-            _addresses = [.. resolved.OfType<IPAddress>()];
+            IPAddress[] addresses = [.. resolved.OfType<IPAddress>()];
+            if (isChanged || (_encrypted is not null && addresses.Length > _addresses.Length))
+                await SyncAsync(
+                    FormatConfig(config, secret, resolved, MeshConfig.ParseConnectedPeers(dump).Except(moved)),
+                    ct
+                );
+            _addresses = addresses;
         }
 
         _encrypted = config;
         await LimitMtuAsync(config, ct);
         return isChanged;
+    }
+
+    // Given names, wg would resolve them itself, and fail for all peers if one has no address.
+    private static string FormatConfig(
+        MeshConfig config,
+        WireGuardKey secret,
+        IPAddress?[] resolved,
+        IEnumerable<string> connected
+    )
+    {
+        var peers = config.Others.Zip(resolved, (node, address) => node with { Address = $"{address}" }).ToList();
+        var unresolved = peers.Where(peer => peer.Address is "").Select(peer => peer.PublicKey!);
+        return (config with { Others = peers }).FormatWireGuardConfig(secret, connected.Concat(unresolved).ToHashSet());
     }
 
     private async Task SyncAsync(string configuration, CancellationToken ct)
