@@ -236,7 +236,6 @@ internal sealed class SimulatedWorker : IAsyncDisposable
                         ),
                         EngineProblem: null
                     ),
-                    timeout: null,
                     ct
                 );
         }
