@@ -102,7 +102,7 @@ public sealed class ServiceNameTests(SharedServer shared) : IClassFixture<Shared
         (await RunAsync(ct, "stack", "rm", stack, "--yes")).ExpectSuccess();
     }
 
-    // A service that connects to its own name reaches itself every time.
+    // A service that connects to its own virtual address reaches itself every time. Its full name leads there.
     [Theory]
     [InlineData("")]
     [InlineData("networks: {default: {ipam: {config: [{subnet: 10.74.93.0/24}]}}}")]
@@ -127,13 +127,13 @@ public sealed class ServiceNameTests(SharedServer shared) : IClassFixture<Shared
                         "3",
                         "wget",
                         "-qO-",
-                        "http://web/hostname"
+                        $"http://{stack}_web/hostname"
                     )
                 )
                     .ExpectSuccess()
                     .Output
             );
-        var answer = (await RunAsync(ct, "exec", $"{stack}_web.1", "--", "nslookup", "-type=a", "web")).Output;
+        var answer = (await RunAsync(ct, "exec", $"{stack}_web.1", "--", "nslookup", "-type=a", $"{stack}_web")).Output;
         Assert.True(
             NodeSubnetCalculator
                 .GetVirtualRange(shared.AddressPool)
