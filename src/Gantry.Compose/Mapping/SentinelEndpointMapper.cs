@@ -12,9 +12,9 @@ internal static class SentinelEndpointMapper
     private static readonly string[] ServerWords = ["redis", "redis-server", "valkey", "valkey-server"];
 
     public static List<ServiceSpec> Apply(List<ServiceSpec> services) =>
-        services.Exists(service => Names(service, SentinelWords))
+        services.Exists(service => Runs(service, SentinelWords))
             ? services.ConvertAll(service =>
-                service.EndpointMode is null && Names(service, ServerWords) && !Names(service, SentinelWords)
+                service.EndpointMode is null && Runs(service, ServerWords) && !Runs(service, SentinelWords)
                     ? service with
                     {
                         EndpointMode = EndpointMode.Dnsrr,
@@ -24,7 +24,7 @@ internal static class SentinelEndpointMapper
             : services;
 
     // In a command, the bare word is usually the host name of a server.
-    private static bool Names(ServiceSpec service, string[] words) =>
+    private static bool Runs(ServiceSpec service, string[] words) =>
         (service.Container.Entrypoint ?? [])
             .Concat(service.Container.Command ?? [])
             .SelectMany(argument => argument.Split([' ', ';', '\n']))

@@ -18,22 +18,15 @@ internal static class TmpfsAffinityMapper
             .Where(service => CanKeepTogether(service) && service.Container.GetVolumeNames().Any(shared.Contains))
             .OrderBy(service => service.Container.GetVolumeNames().All(shared.Contains))
             .ToList();
-        return services.ConvertAll(service =>
-            users.Contains(service)
-            && users.First(other =>
-                other.Container.GetVolumeNames().Intersect(service.Container.GetVolumeNames()).Any(shared.Contains)
-            )
-                is var first
-            && first.Name != service.Name
-                ? service with
-                {
-                    Placement = service.Placement with
-                    {
-                        Affinities = [new ServiceAffinity(first.Name, NodePreferenceMapper.MaxWeight)],
-                    },
-                }
-                : service
-        );
+        return services.ConvertAll(service => users.Contains(service) ? Follow(service) : service);
+
+        ServiceSpec Follow(ServiceSpec service)
+        {
+            var own = service.Container.GetVolumeNames().Where(shared.Contains).ToList();
+            var first = users.First(other => other.Container.GetVolumeNames().Any(own.Contains)).Name;
+            var placement = service.Placement with { Affinities = [new(first, NodePreferenceMapper.MaxWeight)] };
+            return first == service.Name ? service : service with { Placement = placement };
+        }
     }
 
     private static bool CanKeepTogether(ServiceSpec service) =>

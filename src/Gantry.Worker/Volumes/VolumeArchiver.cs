@@ -110,13 +110,15 @@ internal sealed class VolumeArchiver(
                 );
             }
 
-            await WriteAsync(found, checkedFile, write => ReplaceAsync(found, spec, () =>
-                    {
-                        // A volume that was just created must be marked as incomplete.
-                        if (existing is null)
-                            ThrowIfTooLarge(found, spec, checkedFile.Length, ct);
-                        return write();
-                    }), ct);
+            await WriteAsync(found, checkedFile, write => ReplaceAsync(found, spec, () => WriteIfRoomAsync(write)), ct);
+
+            // A volume that was just created is checked only here, so that it is left incomplete instead of empty.
+            Task WriteIfRoomAsync(Func<Task> write)
+            {
+                if (existing is null)
+                    ThrowIfTooLarge(found, spec, checkedFile.Length, ct);
+                return write();
+            }
         });
         volumes.RequestReport();
         await stream.WriteMessageAsync(new VolumeOperationResult(problem) { Warning = warning }, ct);
