@@ -31,7 +31,13 @@ public sealed class ServiceNameTests(SharedServer shared) : IClassFixture<Shared
             services:
               broker:
                 image: busybox:1.36
-                command: [sh, -c, "httpd -p broker:80 -h /etc && echo listens && [ -e /ran ] && exec sleep 3600; touch /ran; exit 1"]
+                command:
+                  - sh
+                  - -ec
+                  - |
+                    httpd -p $$(nslookup -type=a broker | awk '/^Address/ { last = $$2 } END { print last }'):80
+                    [ ! -e /ran ] || { echo listens again; exec sleep 3600; }
+                    touch /ran; sleep 12; exit 1
                 stop_grace_period: 0s
             """;
         var ct = TestContext.Current.CancellationToken;
@@ -41,9 +47,13 @@ public sealed class ServiceNameTests(SharedServer shared) : IClassFixture<Shared
         (await RunAsync(ct, "deploy", stack, "--yes", "--detach")).ExpectSuccess();
 
         await _server.WaitUntilAsync(
-            async token => (await RunAsync(token, "logs", $"{stack}_broker")).Output.Split("listens").Length > 2,
+            async token =>
+                (await RunAsync(token, "logs", $"{stack}_broker")).Output.Contains(
+                    "listens again",
+                    StringComparison.Ordinal
+                ),
             Eventually.WaitTimeout,
-            "it has listened twice",
+            "it listens after its restart",
             ct
         );
         (await RunAsync(ct, "stack", "rm", stack, "--yes")).ExpectSuccess();
