@@ -313,6 +313,9 @@ public sealed class MeshTests
         );
         await cluster.WaitUntilReadyAsync(Eventually.WaitTimeout, Ct);
         await cluster.Server.DeployAndWaitAsync(stack, Stranger, Ct);
+
+        // As after a boot, all peers must be set up again.
+        await cluster.ServerMachine.Network.RunAsync(Ct, "sh", "-c", $"ip link delete {MeshLink}");
         await WaitUntilAllAnswerAsync(cluster, stack);
     }
 
