@@ -116,6 +116,7 @@ public sealed class Ext4BackupTests : IAsyncLifetime
         Assert.Equal(["second", "second"], Shop.Read(shop.Home));
 
         await shop.RunAsync("volume restore other data.tar --node one --yes", ExitCode.Error);
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
         refusal = await shop.RunAsync("volume backup other other.tar --node one", ExitCode.Error);
         Assert.Contains("is incomplete", refusal, StringComparison.Ordinal);
     }
