@@ -184,7 +184,7 @@ public sealed class GitSourceTests
         await shop.Cluster.RunAsync($"{shop.Follow} --interval 24h");
         await shop.Cluster.RunAsync("user create hook --role deployer:shop --no-password");
         var key = (await shop.Cluster.RunAsync("key create hook --user hook --poll-only")).Out.Trim();
-        var id = (await shop.Cluster.ListAsync<UserCredentialItem>("key ls")).Single().Id;
+        var id = (await shop.Cluster.ListAsync<UserCredentialItem>("key ls")).Single(item => item.Name == "hook").Id;
         using var handler = new SocketsHttpHandler
         {
             ConnectCallback = (_, ct) => SocketDialer.ConnectUnixAsync(shop.Cluster["one"].Settings.SocketPath, ct),
