@@ -1,5 +1,6 @@
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
+using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Compose.Mapping;
@@ -31,7 +32,5 @@ internal static class ClientPathRules
     }
 
     private static bool IsIn(string? folder, string path) =>
-        folder is ['/', _, ..]
-        && !path.Contains('\0')
-        && $"{path}/".StartsWith($"{folder.TrimEnd('/')}/", StringComparison.Ordinal);
+        folder is ['/', _, ..] && !path.Contains('\0') && UnixPath.Contains(folder, path);
 }

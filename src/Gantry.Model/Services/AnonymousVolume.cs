@@ -63,9 +63,6 @@ public static class AnonymousVolume
                     .Mounts.Where(m => m is { Type: MountType.Volume, Source: null })
                     .Select(m => m.Target.TrimEnd('/'))
             )
-            .Where(path =>
-                path.StartsWith('/')
-                && !DisposableFolders.Any(folder => $"{path}/".StartsWith($"{folder}/", StringComparison.Ordinal))
-            );
+            .Where(path => path.StartsWith('/') && !DisposableFolders.Any(folder => UnixPath.Contains(folder, path)));
     }
 }

@@ -1,4 +1,5 @@
 using Gantry.Model.NodeOperations;
+using Gantry.Model.Services;
 
 namespace Gantry.Worker.Provisioning;
 
@@ -13,7 +14,7 @@ internal static class SharedFolderResolver
     {
         var root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(allowed));
         var path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder, root));
-        if (path == root || !IsWithin(path, root))
+        if (path == root || !UnixPath.Contains(root, path))
             throw new NodeOperationException(
                 $"{path} is not below {root}, the only folder that this node shares. Choose another folder, or start the node with another --shared-dir."
             );
@@ -33,13 +34,13 @@ internal static class SharedFolderResolver
         }
 
         return
-            others.FirstOrDefault(other => IsWithin(path, other.Folder) || IsWithin(other.Folder, path)) is { } overlap
+            others.FirstOrDefault(other =>
+                UnixPath.Contains(other.Folder, path) || UnixPath.Contains(path, other.Folder)
+            )
+                is { } overlap
             ? throw new NodeOperationException(
                 $"{path} overlaps with {overlap.Folder} of shared volume {overlap.Name}. Choose another folder."
             )
             : path;
     }
-
-    private static bool IsWithin(string path, string folder) =>
-        $"{path}/".StartsWith($"{folder.TrimEnd('/')}/", StringComparison.Ordinal);
 }

@@ -93,7 +93,7 @@ internal sealed class HostFolderInspector(string root, TimeProvider time)
     // Of two mounts at one point, the later hides the earlier.
     private static bool IsOnNetwork(string path, List<(string Point, string Type)> mounts) =>
         mounts
-            .Where(mount => $"{path}/".StartsWith($"{mount.Point.TrimEnd('/')}/", StringComparison.Ordinal))
+            .Where(mount => UnixPath.Contains(mount.Point, path))
             .OrderBy(mount => mount.Point.Length)
             .TakeLast(1)
             .Any(mount => NetworkFileSystems.Contains(mount.Type));

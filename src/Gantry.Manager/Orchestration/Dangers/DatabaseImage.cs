@@ -33,7 +33,7 @@ internal sealed record DatabaseImage(string[] Names, string[] Folders)
 
     /// <returns>The database whose files the container has at this path; null if none is known.</returns>
     public static DatabaseImage? Find(ContainerSpec container, string target) =>
-        container.Environment.TryGetValue("PGDATA", out var path) && IsWithin(path, target)
+        container.Environment.TryGetValue("PGDATA", out var path) && UnixPath.Contains(target, path)
             ? All[0]
             : Array.Find(All, database =>
                 database.Folders.Any(folder =>
@@ -66,11 +66,8 @@ internal sealed record DatabaseImage(string[] Names, string[] Folders)
 
     // Below its home, PostgreSQL has `data` or `18/docker`. Users keep WAL archives and certificates there too, and share those.
     private static bool IsDataFolder(string target, string folder) =>
-        IsWithin(target, folder)
+        UnixPath.Contains(folder, target)
         && target[folder.Length..]
             .Split('/', StringSplitOptions.RemoveEmptyEntries)
             .All(part => part is "data" or "pgdata" or "docker" or "main" || char.IsAsciiDigit(part[0]));
-
-    private static bool IsWithin(string path, string folder) =>
-        $"{path}/".StartsWith($"{folder.TrimEnd('/')}/", StringComparison.Ordinal);
 }

@@ -2,6 +2,7 @@ using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 
@@ -61,11 +62,8 @@ internal static class EmptyStartFinder
     // Without PGDATA in the file, the image chooses a folder below the mount.
     private static bool MayBeImageFolder(Service service, Mount mount, string before, string path) =>
         !service.Spec.Container.Environment.ContainsKey("PGDATA")
-        && IsWithin(path, mount.Subpath?.Trim('/') ?? "")
-        && (before is "" ? path is not "" : !IsWithin(path, before));
-
-    private static bool IsWithin(string path, string folder) =>
-        folder is "" || $"{path}/".StartsWith($"{folder}/", StringComparison.Ordinal);
+        && ProjectFile.Contains(mount.Subpath?.Trim('/') ?? "", path)
+        && (before is "" ? path is not "" : !ProjectFile.Contains(before, path));
 
     /// <returns>The folder of the volume in which the service looks for its data, such as <c>18/docker</c>.</returns>
     private static string GetDataFolder(Service service, Mount mount) =>
@@ -74,7 +72,7 @@ internal static class EmptyStartFinder
         );
 
     private static bool HasPostgresFolder(Service service, Mount mount) =>
-        $"{GetPostgresFolder(service)}/".StartsWith($"{mount.Target.TrimEnd('/')}/", StringComparison.Ordinal);
+        UnixPath.Contains(mount.Target, GetPostgresFolder(service));
 
     private static string GetPostgresFolder(Service service) =>
         service.Spec.Container.Environment.GetValueOrDefault("PGDATA", "/var/lib/postgresql/data").TrimEnd('/');
