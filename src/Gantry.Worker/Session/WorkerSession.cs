@@ -1,6 +1,5 @@
 using Gantry.Host.Processes;
 using Gantry.Model.Ingress;
-using Gantry.Model.Nodes;
 using Gantry.Model.Threading;
 using Gantry.Wire;
 using Gantry.Worker.Docker;
@@ -42,25 +41,24 @@ internal sealed partial class WorkerSession(
     /// <summary>How long the parts of a session that is over may take to end.</summary>
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>How often the node is checked for changes to report.</summary>
-    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
-
-    /// <summary>How often the node's load is reported if nothing else has changed. A quiet node is checked only then.</summary>
-    private static readonly TimeSpan UsageInterval = TimeSpan.FromSeconds(10);
-
-    /// <summary>A node is quiet once it has had no message, command or change for this long.</summary>
-    private static readonly TimeSpan QuietAfter = TimeSpan.FromSeconds(15);
-
     /// <summary>
     /// How long reports that trigger no action are batched: a pull's progress, or an intermediate state.
     /// </summary>
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly ChangeSignal _removalsAssigned = new();
-    private readonly ChangeSignal _activity = new();
+    private readonly NodeStatusReporter _reporter = new(
+        managerClient,
+        identity,
+        context,
+        discovery,
+        mesh,
+        ingress,
+        statusCollector,
+        stateFiles,
+        time
+    );
     private IReadOnlyList<string> _volumesToRemove = [];
-    private long _activeAt;
-    private volatile bool _sendsInventory;
     private long _term;
     private long _version;
 
@@ -96,7 +94,7 @@ internal sealed partial class WorkerSession(
                 };
                 var helloResponse = await managerClient.RegisterAsync(hello, stoppingToken);
                 (_term, _earlierVersions, _version) = (helloResponse.Term, _earlierVersions + _version, 0);
-                (_sendsInventory, _volumesToRemove) = (false, []);
+                (_reporter.SendsInventory, _volumesToRemove) = (false, []);
                 contact.HeartbeatEvery =
                     helloResponse.HeartbeatEvery > TimeSpan.Zero
                         ? helloResponse.HeartbeatEvery
@@ -145,8 +143,8 @@ internal sealed partial class WorkerSession(
             [ReceiveAsync(session.Token)] = "receiving assignments",
             [ReportAsync(session.Token)] = "reporting tasks",
             [RunHeartbeatLoopAsync(session.Token)] = "heartbeats",
-            [ReportNodeAsync(session.Token)] = "reporting the node",
-            [WatchInventoryAsync(session.Token)] = "watching networks and volumes",
+            [_reporter.ReportAsync(session.Token)] = "reporting the node",
+            [_reporter.WatchInventoryAsync(session.Token)] = "watching networks and volumes",
             [RemoveVolumesAsync(session.Token)] = "removing volumes",
         };
         var first = await Task.WhenAny(parts.Keys);
@@ -166,25 +164,19 @@ internal sealed partial class WorkerSession(
     {
         await foreach (var message in managerClient.ReceiveAsync(identity.Id, ct))
         {
-            _sendsInventory = message.WantsInventory ?? _sendsInventory;
+            _reporter.SendsInventory = message.WantsInventory ?? _reporter.SendsInventory;
             if (message.StreamId is { } streamId)
                 _ = ServeAsync(streamId, ct);
             if (message.Assignments is { } assignments)
                 await FollowAsync(assignments, ct);
-            RecordActivity();
+            _reporter.RecordActivity();
         }
     }
 
     private async Task ServeAsync(string streamId, CancellationToken ct)
     {
         await commands.ServeAsync(streamId, ct);
-        RecordActivity();
-    }
-
-    private void RecordActivity()
-    {
-        Volatile.Write(ref _activeAt, time.GetTimestamp());
-        _activity.Raise();
+        _reporter.RecordActivity();
     }
 
     private async Task FollowAsync(Assignments assignments, CancellationToken ct)
@@ -266,104 +258,6 @@ internal sealed partial class WorkerSession(
                 return;
             tick = timer.WaitForNextTickAsync(ct).AsTask();
         }
-    }
-
-    private async Task ReportNodeAsync(CancellationToken ct)
-    {
-        var reported = Array.Empty<byte>();
-        var reportedAt = time.GetTimestamp();
-        IReadOnlyList<NodeImage>? reportedImages = null;
-        while (true)
-        {
-            // Read before the state is checked, so that no change is missed: a deployment must learn of a held port
-            // before it counts as done.
-            var (held, engine, network, volume, image) = (
-                discovery.HeldChange,
-                statusCollector.EngineTurn,
-                context.Networks.NextCreation,
-                context.Volumes.NextCreation,
-                statusCollector.Images.Next
-            );
-            var report = await BuildReportAsync(ct);
-            var lasting = JsonWithoutDefaults.WriteBytes(report);
-            var images = statusCollector.Images.Images;
-            var isChanged = !lasting.AsSpan().SequenceEqual(reported) || images != reportedImages;
-            if (isChanged)
-                RecordActivity();
-            if (isChanged || time.GetElapsedTime(reportedAt) >= UsageInterval)
-            {
-                await managerClient.ReportAsync(
-                    statusCollector.WithUsage(report) with
-                    {
-                        Ingress = ingress.Traffic,
-                        Images = images == reportedImages ? null : images,
-                    },
-                    ct
-                );
-                (reported, reportedAt, reportedImages) = (lasting, time.GetTimestamp(), images);
-            }
-
-            var due = Task.WhenAny(held, engine, image, WaitForNextCheckAsync(reportedAt, ct));
-
-            // Wait a moment: reporting queries the engine, which is busy creating the container that the new network or
-            // volume is for.
-            if (await Task.WhenAny(due, network, volume) != due)
-                await Task.WhenAny(due, Task.Delay(ReportInterval, time, ct));
-            ct.ThrowIfCancellationRequested();
-        }
-    }
-
-    private async Task<NodeReport> BuildReportAsync(CancellationToken ct)
-    {
-        var report = await statusCollector.ReportAsync(identity.Id, ct) with
-        {
-            HeldPorts = discovery.Held,
-            RulesRepairedAt =
-                Nullable.Compare(discovery.RepairedAt, mesh.RepairedAt) > 0 ? discovery.RepairedAt : mesh.RepairedAt,
-            IngressProblem = ingress.Problem,
-            MeshProblem = mesh.Link is null ? mesh.Problem : null,
-            RulesProblem = discovery.Failure,
-            IsDiskStalled = stateFiles.IsDiskStalled,
-            SilentPeers = mesh.Link?.SilentPeers ?? [],
-        };
-        return _sendsInventory ? await statusCollector.AddInventoryAsync(report, mesh.Assigned, ct) : report;
-    }
-
-    // A deploy may follow at once that needs a volume which a user has created by hand.
-    private async Task WatchInventoryAsync(CancellationToken ct)
-    {
-        var filter = EngineObjectFilter
-            .None.With("type", "network")
-            .With("type", "volume")
-            .With("event", "create")
-            .With("event", "destroy");
-        while (true)
-        {
-            try
-            {
-                await foreach (var _ in context.Engine.WatchEventsAsync(filter, since: null, ct))
-                    RecordActivity();
-            }
-            catch (EngineException)
-            {
-                // The engine's state is reported elsewhere, and each report of the load finds the changes too.
-            }
-
-            await Task.Delay(UsageInterval, time, ct);
-        }
-    }
-
-    // Each check lists the engine's networks and volumes, so a quiet node checks less often.
-    private Task WaitForNextCheckAsync(long reportedAt, CancellationToken ct)
-    {
-        var (activity, earliest) = (_activity.Next, Task.Delay(PollInterval, time, ct));
-        var untilUsage = UsageInterval - time.GetElapsedTime(reportedAt);
-        if (time.GetElapsedTime(Volatile.Read(ref _activeAt)) < QuietAfter || untilUsage <= PollInterval)
-            return earliest;
-
-        // Timers count whole milliseconds, and may end that much early.
-        var usage = Task.Delay(untilUsage + TimeSpan.FromMilliseconds(5), time, ct);
-        return Task.WhenAll(earliest, Task.WhenAny(activity, usage));
     }
 
     private async Task RemoveVolumesAsync(CancellationToken ct)
