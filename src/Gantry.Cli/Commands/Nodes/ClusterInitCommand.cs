@@ -1,8 +1,6 @@
 using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Commands.Users;
@@ -210,17 +208,15 @@ internal static class ClusterInitCommand
             );
 
         // Root's file keeps the CA of the first start.
-        using var certificate = X509Certificate2.CreateFromPem(first.CertificateAuthority);
-        var authority = certificate
-            .GetCertHashString(HashAlgorithmName.SHA256)
-            .Equals(parts[0], StringComparison.OrdinalIgnoreCase)
-            ? first.CertificateAuthority
-            : await LoginCommands.EstablishTrustAsync(
-                context,
-                (ApiAddress.Https)ApiAddress.Parse(machine.ApiAddress),
-                parts[0],
-                ct
-            );
+        var authority =
+            LoginCommands.GetFingerprint(first.CertificateAuthority!) == parts[0]
+                ? first.CertificateAuthority
+                : await LoginCommands.EstablishTrustAsync(
+                    context,
+                    (ApiAddress.Https)ApiAddress.Parse(machine.ApiAddress),
+                    parts[0],
+                    ct
+                );
         return first with { Addresses = [machine.ApiAddress], CertificateAuthority = authority };
     }
 

@@ -177,6 +177,13 @@ internal static class LoginCommands
         Task<LoginResponse> SendAsync(LoginRequest body) => api.CallAsync(LoginApi.LogIn.Bind(body), ct);
     }
 
+    /// <summary>Returns the SHA-256 fingerprint of a PEM certificate, as <c>gantry ca inspect</c> shows it.</summary>
+    public static string GetFingerprint(string authority)
+    {
+        using var certificate = X509Certificate2.CreateFromPem(authority);
+        return Convert.ToHexStringLower(SHA256.HashData(certificate.RawData));
+    }
+
     /// <summary>Returns the CA of a server as PEM, if it has the expected fingerprint. Without one, it asks the user.</summary>
     /// <exception cref="CliException">The server cannot be reached, or has another CA.</exception>
     public static async Task<string> EstablishTrustAsync(
@@ -190,8 +197,7 @@ internal static class LoginCommands
             new ApiClientConfiguration([server]),
             context.Time
         ).ReadAuthorityAsync(server, ct);
-        using var certificate = X509Certificate2.CreateFromPem(authority);
-        var found = Convert.ToHexStringLower(SHA256.HashData(certificate.RawData));
+        var found = GetFingerprint(authority);
         if (expected is not null)
         {
             return string.Equals(
