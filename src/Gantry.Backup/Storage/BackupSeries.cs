@@ -56,26 +56,20 @@ public sealed class BackupSeries(IBackupStorage storage, string folder, string e
         return storage.GetLocation(added);
     }
 
-    /// <summary>Finds a backup that somebody else has added after the last known one, and after the last restore.</summary>
-    /// <param name="own">The locations of the last known backup.</param>
-    /// <param name="after">When that began.</param>
+    /// <summary>Finds the backups that somebody else has added after the last known one, and after the last restore.</summary>
+    /// <param name="paths">The backups that may be another's.</param>
+    /// <param name="after">When the last known one began.</param>
     /// <param name="since">As for <see cref="AddAsync"/>.</param>
-    /// <returns>Its location; null if there is none.</returns>
-    public async Task<string?> FindForeignAsync(
-        IReadOnlyList<string> own,
-        DateTimeOffset after,
-        DateTimeOffset since,
-        CancellationToken ct
-    ) =>
-        (await ListAsync(ct))
+    /// <returns>Their locations.</returns>
+    public IEnumerable<string> FindForeign(IEnumerable<string> paths, DateTimeOffset after, DateTimeOffset since) =>
+        paths
             .Where(path =>
                 ParseTime(path) is { } time
                 && time > after
                 && time <= since.AddSeconds(-1)
                 && !(time <= LastRestore?.ConfirmedAt)
             )
-            .Select(storage.GetLocation)
-            .FirstOrDefault(location => !own.Select(Path.GetFileName).Contains(Path.GetFileName(location)));
+            .Select(storage.GetLocation);
 
     /// <summary>Returns the paths of the backups, newest first.</summary>
     public async Task<IEnumerable<string>> ListAsync(CancellationToken ct) =>
@@ -84,8 +78,9 @@ public sealed class BackupSeries(IBackupStorage storage, string folder, string e
             .Where(path => ParseTime(path) is { } time && path == GetPath(time))
             .OrderDescending(StringComparer.Ordinal);
 
-    private bool IsFromUndoneTime(string path) => ParseTime(path) is { } time && LastRestore?.HasUndone(time) is true;
-
-    private string GetPath(DateTimeOffset time) =>
+    /// <summary>Returns the path of the backup that is made at this time.</summary>
+    public string GetPath(DateTimeOffset time) =>
         $"{folder}/{time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)}{extension}";
+
+    private bool IsFromUndoneTime(string path) => ParseTime(path) is { } time && LastRestore?.HasUndone(time) is true;
 }

@@ -66,6 +66,11 @@ public sealed record BackupStatus(string Name)
         init => field = value ?? [];
     } = [];
 
+    /// <summary>
+    /// The files in S3 that attempts to back up the cluster have written or begun, even if they then failed. Null before the first.
+    /// </summary>
+    public IReadOnlyList<string>? Uploads { get; init; }
+
     /// <summary>The CA and the protection of the keys at the last attempt. When they change, a backup is due.</summary>
     public string? KeyState { get; init; }
 }

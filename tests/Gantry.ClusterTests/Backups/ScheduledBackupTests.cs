@@ -1,4 +1,5 @@
 using Gantry.Backup.Archive;
+using Gantry.Backup.Storage;
 using Gantry.Cli.Output;
 using Gantry.ClusterTests.Shop;
 using Gantry.ClusterTests.Testing;
@@ -139,6 +140,45 @@ public sealed class ScheduledBackupTests(LocalEngine engine)
 
         static Task WaitAsync(Func<Task<bool>> condition, string what) =>
             Eventually.HoldsAsync(_ => condition(), Eventually.WaitTimeout, () => Task.FromResult(what), Ct);
+    }
+
+    [Fact]
+    public async Task A_backup_of_a_clone_fails_each_backup_and_none_expires_until_it_is_deleted()
+    {
+        using var s3 = await S3Server.StartAsync(Ct);
+        await using var server = await ServerProcess.StartAsync(engine, Ct);
+        var admin = server.CreateAdmin();
+        foreach (var (name, value) in s3.Variables)
+            admin[name] = value;
+        (
+            await admin.RunScriptAsync("gantry backup configure --s3 s3://backups --keep 1; gantry backup run", Ct)
+        ).ExpectSuccess();
+        var own = Assert.Single(ListFiles());
+        var foreign =
+            $"{Path.GetDirectoryName(own)}/{BackupSeries.ParseTime(own)?.AddMinutes(1):yyyyMMdd'T'HHmmss'Z'}{ClusterArchive.Extension}";
+        File.Copy(own, foreign);
+
+        for (var run = 0; run < 2; run++)
+        {
+            var failed = (await BackUpLaterAsync()).Expect(ExitCode.Error);
+            Assert.Contains($"{Path.GetFileName(foreign)}, so a restore", failed.Errors, StringComparison.Ordinal);
+            Assert.Contains(own, ListFiles());
+        }
+
+        File.Delete(foreign);
+        (await BackUpLaterAsync()).ExpectSuccess();
+        Assert.Single(ListFiles());
+
+        string[] ListFiles() =>
+            Directory.GetFiles(s3.GetFile(""), $"*{ClusterArchive.Extension}", SearchOption.AllDirectories);
+
+        async Task<CommandOutcome> BackUpLaterAsync()
+        {
+            await server.TerminateAsync(Ct);
+            server.ClockAhead += TimeSpan.FromMinutes(10);
+            await server.StartAgainAsync(Ct);
+            return await admin.RunAsync(Ct, "backup", "run");
+        }
     }
 
     [Fact]

@@ -67,21 +67,24 @@ public sealed class BackupSeriesTests : IDisposable
     }
 
     [Fact]
-    public async Task A_backup_of_another_manager_is_found_unless_a_restore_has_undone_it()
+    public async Task A_backup_of_another_manager_is_found_unless_it_is_old_or_a_restore_has_undone_it()
     {
         var (start, ct) = (DateTimeOffset.UnixEpoch, TestContext.Current.CancellationToken);
-        var (own, other) = (await AddAsync(day: 1, keep: 9), await AddAsync(day: 2, keep: 9));
+        await AddAsync(day: 1, keep: 9);
+        var later = await AddAsync(day: 2, keep: 9);
 
-        Assert.Equal(other, await FindAsync(own));
-        Assert.Null(await FindAsync(own, other));
+        Assert.Equal([later], await FindAsync());
         _restore = new ClusterRestore("", start.AddDays(1)) { ConfirmedAt = start.AddDays(3) };
-        Assert.Null(await FindAsync(own));
+        Assert.Empty(await FindAsync());
 
-        Task<string?> FindAsync(params string[] known) =>
-            new BackupSeries(new FolderBackupStorage(_folder.FullName), "data", ".tar")
+        async Task<IEnumerable<string>> FindAsync()
+        {
+            var series = new BackupSeries(new FolderBackupStorage(_folder.FullName), "data", ".tar")
             {
                 LastRestore = _restore,
-            }.FindForeignAsync(known, start, start.AddDays(4), ct);
+            };
+            return series.FindForeign(await series.ListAsync(ct), start.AddDays(1), start.AddDays(4));
+        }
     }
 
     public void Dispose() => _folder.Delete(recursive: true);

@@ -7,6 +7,7 @@ using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.State;
 using Gantry.Model.NodeOperations;
+using Gantry.Model.ProjectFiles;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Backups;
@@ -53,9 +54,7 @@ internal sealed partial class ClusterBackupHandler(
         var warning = attempt.State.GetBackupSettings().S3 is null ? null : await images.ImportAsync(ct);
         var (previousKey, archive) = (recoveryKey.FindPrevious(), await builder.BuildAsync(ct));
         var keep = attempt.State.GetBackupSettings().Keep;
-        var (locations, problems) = (new List<string>(), new List<string>());
-
-        string? foreign = null;
+        var (locations, problems, foreign) = (new List<string>(), new List<string>(), new List<string>());
 
         // Each copy matters most when the other one fails.
         foreach (var save in (Func<Task>[])[SaveLocallyAsync, UploadAsync])
@@ -76,9 +75,9 @@ internal sealed partial class ClusterBackupHandler(
             );
         if (previousKey is not null)
             recoveryKey.DeletePrevious();
-        if (foreign is not null)
+        if (foreign.Count > 0)
             throw new BackupException(
-                $"It was saved, but another manager with this cluster's ID has written {foreign}, so a restore may get the wrong state. Stop that manager, and delete its backups. To test a copy of the cluster, restore it with --as-copy."
+                $"It was saved, but another manager with this cluster's ID has written {ProjectPath.FormatList(foreign)}, so a restore may get the wrong state. Stop that manager, and delete these files. To test a copy of the cluster, restore it with --as-copy."
             );
         await registry.BackUpAsync(backupTime, Wall.GetUtcNow(), keep, ct);
         return new(
@@ -89,7 +88,7 @@ internal sealed partial class ClusterBackupHandler(
 
         async Task SaveLocallyAsync()
         {
-            var series = await AddAsync(storages.Local.WithSmallReserve());
+            var series = await AddAsync(storages.Local.WithSmallReserve(), Wall.GetUtcNow());
             if (archive.Manifest.HasPassphrase)
                 await DeleteUnprotectedAsync(series, ct);
         }
@@ -100,10 +99,24 @@ internal sealed partial class ClusterBackupHandler(
             if (s3 is null)
                 return;
 
-            // A failed attempt may have left a backup that the status does not name.
-            if (plan.Status is { Problem: null, LastSuccessAt: { } after })
-                foreign = await OpenSeries(s3).FindForeignAsync(plan.Status.Locations, after, backupTime, ct);
-            await AddAsync(s3);
+            var (series, now) = (OpenSeries(s3), Wall.GetUtcNow());
+            var present = (await series.ListAsync(ct)).ToList();
+            var own = present.Intersect(plan.Status.Uploads ?? present).ToList();
+            if (plan.Status.LastSuccessAt is { } after)
+                foreign.AddRange(series.FindForeign(present.Except(own), after, backupTime));
+
+            // Recorded first, because an upload that fails may still leave its file.
+            await attempt.UpdateAsync(
+                change =>
+                    change.Tx.Put(
+                        change.Tx.State.GetBackupStatus(plan.Name) with
+                        {
+                            Uploads = [.. own, series.GetPath(now)],
+                        }
+                    ),
+                ct
+            );
+            await AddAsync(s3, now);
         }
 
         BackupSeries OpenSeries(IBackupStorage storage) =>
@@ -112,14 +125,14 @@ internal sealed partial class ClusterBackupHandler(
                 LastRestore = attempt.State.Settings.Restore,
             };
 
-        async Task<BackupSeries> AddAsync(IBackupStorage storage)
+        async Task<BackupSeries> AddAsync(IBackupStorage storage, DateTimeOffset now)
         {
             var series = OpenSeries(storage);
             locations.Add(
                 await series.AddAsync(
                     backupTime,
-                    Wall.GetUtcNow(),
-                    foreign is null ? keep : int.MaxValue,
+                    now,
+                    foreign is [] ? keep : int.MaxValue,
                     stream => stream.WriteAsync(archive.Bytes, ct).AsTask(),
                     ct
                 )
