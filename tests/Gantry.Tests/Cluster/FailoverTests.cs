@@ -144,6 +144,18 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    public async Task No_node_is_promoted_while_a_service_publishes_the_port_for_replication()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        var port = cluster["one"].Settings.Replication.PeerListen.Port;
+        await cluster.DeployAsync("shop", $"services:\n  web: {{image: 'sim:runs', ports: ['{port}:80']}}");
+
+        var refused = await cluster.RunAsync("node promote two three", ExitCode.Error);
+
+        Assert.Contains($"shop_web publishes port {port}", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_node_to_which_the_leader_cannot_connect_stays_a_worker()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3);

@@ -5,6 +5,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
+using Gantry.Model.Services;
 
 namespace Gantry.Manager.Features.Managers;
 
@@ -17,7 +18,8 @@ internal sealed class ManagerChanges(ChangeContext change, Func<NodeId, bool> is
     /// <summary>What the changes so far put at risk.</summary>
     public List<string> Warnings { get; } = [];
 
-    public string? Promote(IReadOnlyList<Node> nodes)
+    /// <param name="peerPort">The port on which the managers will replicate; null if it is unknown.</param>
+    public string? Promote(IReadOnlyList<Node> nodes, int? peerPort)
     {
         if (nodes.FirstOrDefault(n => _state.FindMember(n.Id)?.Phase == ManagerPhase.Leaving) is { } leaving)
             return $"Node {leaving.Name} is being demoted. Retry when 'gantry cluster status' no longer lists it.";
@@ -32,6 +34,8 @@ internal sealed class ManagerChanges(ChangeContext change, Func<NodeId, bool> is
             && _state.Nodes.FirstOrDefault(n => n.IsManager && !isReachable(n.Id)) is { } dead
         )
             return $"Manager {dead.Name} is unreachable. Start it, or demote it before you add another: gantry node demote {dead.Name}";
+        if (!hasExternalEtcd && FindPublisher(peerPort) is { } publisher)
+            return $"Service {publisher.FullName} publishes port {peerPort}, which several managers need for replication. Publish another port, or start the nodes with another --peer-listen.";
 
         Warnings.AddRange(DescribeStrandedServices(added, isManager: true));
         foreach (var node in added)
@@ -103,6 +107,13 @@ internal sealed class ManagerChanges(ChangeContext change, Func<NodeId, bool> is
                 }
             )
         select $"{task.Name} has its volume {use.Volume.Name} on {node.Name}, where its constraints then no longer let it start. Change them, or move the volume with 'gantry volume move'.";
+
+    // A single manager does not listen on the port, so a deploy may have taken it.
+    private Service? FindPublisher(int? tcpPort) =>
+        _state.Services.FirstOrDefault(service =>
+            !service.IsRemoved
+            && service.Spec.GetAllPorts().Any(port => port.Published == tcpPort && port.Protocol == "tcp")
+        );
 
     private bool IsMember(Node node) => node.IsManager || _state.FindMember(node.Id) is not null;
 

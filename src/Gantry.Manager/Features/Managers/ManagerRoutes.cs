@@ -27,7 +27,7 @@ internal sealed class ManagerRoutes(
             routes,
             ClusterApi.Promote,
             "Starts to turn workers into managers.",
-            (changes, nodes) => changes.Promote(nodes),
+            (changes, nodes) => changes.Promote(nodes, local.PeerUrl is { } url ? new Uri(url).Port : null),
             local.FindPromotionProblem
         );
         MapChange(routes, ClusterApi.Demote, "Starts to turn managers into workers.", (changes, nodes) =>
