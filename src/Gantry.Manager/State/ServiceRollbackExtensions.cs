@@ -1,6 +1,7 @@
 using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Wire;
 
 namespace Gantry.Manager.State;
 
@@ -73,14 +74,33 @@ internal static class ServiceRollbackExtensions
     }
 
     /// <summary>
-    /// Returns a <see cref="Service.Generation"/> that no task has. After a rollback, some may have a later one than the service.
+    /// Returns the service with a <see cref="Service.Generation"/> that no task has. After a rollback, some may have a later one
+    /// than the service.
     /// </summary>
-    public static int GetNextGeneration(this Snapshot state, Service service) =>
-        state
-            .GetRevisions(service.Id)
-            .Select(revision => revision.Container.Generation)
-            .Append(service.Generation)
-            .Max() + 1;
+    public static Service WithNewContainers(this Snapshot state, Service service) =>
+        service with
+        {
+            Generation =
+                state
+                    .GetRevisions(service.Id)
+                    .Select(revision => revision.Container.Generation)
+                    .Append(service.Generation)
+                    .Max() + 1,
+            Rollback = HasUndoneChange(state, service) ? service.Rollback : null,
+        };
+
+    // A restart tries an earlier restart again, but not a release that was rolled back.
+    private static bool HasUndoneChange(Snapshot state, Service service)
+    {
+        if (service.Rollback is not { IsOfStack: false } rollback)
+            return true;
+        var hash = CanonicalJson.ComputeHash(service.Container);
+        var undone = state.GetRevisions(service.Id).Where(revision => revision.Number > rollback.ToRevision).ToList();
+        return undone is []
+            || undone.Exists(revision =>
+                CanonicalJson.ComputeHash(revision.Container with { Generation = service.Generation }) != hash
+            );
+    }
 
     /// <summary>
     /// Before a blue-green switch, the restored tasks are still serving traffic and continue to do so.

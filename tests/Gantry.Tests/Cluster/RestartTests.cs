@@ -304,8 +304,12 @@ public sealed class RestartTests
         Assert.NotEqual(before.Node, Assert.Single(cluster.RunningContainers()).Node);
     }
 
-    [Fact]
-    public async Task A_restart_after_one_that_was_rolled_back_replaces_every_container_and_ends_the_condition()
+    [Theory]
+    [InlineData("service restart shop_web")]
+    [InlineData("service update shop_web --force")]
+    public async Task A_restart_after_one_that_was_rolled_back_replaces_every_container_and_ends_the_condition(
+        string restart
+    )
     {
         await using var cluster = await TestCluster.StartAsync();
         await DeployAsync(
@@ -322,7 +326,7 @@ public sealed class RestartTests
         await cluster.AdvanceAsync(TimeSpan.FromMinutes(2));
         var before = cluster.ListContainerIds();
 
-        await cluster.RunAsync("service restart shop_web");
+        await cluster.RunAsync(restart);
         await cluster.AdvanceAsync(TimeSpan.FromMinutes(2));
 
         Assert.Empty(cluster.ListContainerIds().Intersect(before));

@@ -3,8 +3,6 @@ using Gantry.Manager.State;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
-using Gantry.Model.Services;
-using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Services;
 
@@ -26,10 +24,8 @@ internal sealed class RestartServiceOperation(ControlOperationExecutor executor)
                     $"Service '{service.FullName}' is stopped. Start it with 'gantry stack start {service.Stack}'."
                 );
 
-            var next = service with
+            var next = context.Tx.State.WithNewContainers(service) with
             {
-                Generation = context.Tx.State.GetNextGeneration(service),
-                Rollback = HasUndoneChange(context.Tx.State, service) ? service.Rollback : null,
                 HaltedRevision = null,
                 HaltReason = null,
                 UpdatedAt = context.Now,
@@ -42,17 +38,4 @@ internal sealed class RestartServiceOperation(ControlOperationExecutor executor)
                 $"restarted {service.FullName}"
             );
         });
-
-    // A restart tries an earlier restart again, but not a release that was rolled back.
-    private static bool HasUndoneChange(Snapshot state, Service service)
-    {
-        if (service.Rollback is not { IsOfStack: false } rollback)
-            return true;
-        var hash = CanonicalJson.ComputeHash(service.Container);
-        var undone = state.GetRevisions(service.Id).Where(revision => revision.Number > rollback.ToRevision).ToList();
-        return undone is []
-            || undone.Exists(revision =>
-                CanonicalJson.ComputeHash(revision.Container with { Generation = service.Generation }) != hash
-            );
-    }
 }

@@ -61,10 +61,9 @@ internal sealed class UpdateServiceOperation(
             if ((Validate(service, request) ?? state.DescribeIfMissing(request.Image ?? "")) is { } reason)
                 return new StackChangeOutcome.Rejected(reason);
 
-            var next = service with
+            var next = (request.Force ? state.WithNewContainers(service) : service) with
             {
                 Overrides = MergeOverrides(state, service, request),
-                Generation = request.Force ? state.GetNextGeneration(service) : service.Generation,
                 UpdatedAt = context.Now,
             };
             if (!request.Force && !service.IsHalted && IsSame(service, next))

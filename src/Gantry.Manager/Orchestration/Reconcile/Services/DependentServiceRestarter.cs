@@ -62,9 +62,8 @@ internal static class DependentServiceRestarter
     private static void Restart(ReconcileContext context, Service service)
     {
         var restarted = context.Tx.PutRevised(
-            service with
+            context.Tx.State.WithNewContainers(service) with
             {
-                Generation = context.Tx.State.GetNextGeneration(service),
                 HaltedRevision = null,
                 HaltReason = null,
                 UpdatedAt = context.Now,
