@@ -223,6 +223,20 @@ public sealed class DangerTests
     }
 
     [Fact]
+    public async Task A_job_does_not_get_an_empty_volume_in_place_of_its_own_unasked()
+    {
+        const string Job =
+            "renew: {image: 'sim:exit-0-after-1s', volumes: ['data:/d'], deploy: {mode: replicated-job}}";
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose(Job));
+        cluster.WriteFile("compose.yaml", Compose(Job, "name: other"));
+
+        var refused = await cluster.RunAsync("deploy shop --yes", ExitCode.Error);
+
+        await cluster.RunAsync($"deploy shop --yes {ReadOptions(refused.Error)}");
+    }
+
+    [Fact]
     public async Task A_renamed_service_waits_for_the_old_one_to_leave_its_host_folder()
     {
         const string Database = "{image: 'sim:stops-after-5s', volumes: ['/srv/db:/d']}";

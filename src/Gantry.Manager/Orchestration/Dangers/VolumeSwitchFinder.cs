@@ -27,13 +27,20 @@ internal static class VolumeSwitchFinder
 
     private static IEnumerable<VolumeSwitch> FindInDeployed(DeclaredStack before, DeclaredStack after) =>
         from service in before.Services
-        where !service.FileSpec.Mode.IsJob
         from mount in DeclaredStack.GetVolumeMounts(service).Where(mount => !mount.ReadOnly)
+        where !service.FileSpec.Mode.IsJob || (after.Find(service.Name) is not null && IsOnlyForJobs(before, mount))
         let next = after.Find(service.Name) ?? FindRenamed(GetAdded(before, after), service, mount)
         where next is not null
         let change = FindSwitch(after, service, mount, next with { ImageVolumePaths = service.ImageVolumePaths })
         where change is not null
         select change;
+
+    // Otherwise the data belongs to the service that keeps running.
+    private static bool IsOnlyForJobs(DeclaredStack stack, Mount mount) =>
+        stack
+            .Services.Where(service => !service.FileSpec.Mode.IsJob)
+            .SelectMany(DeclaredStack.GetVolumeMounts)
+            .All(other => !Overlaps(other.Source!, mount.Source!));
 
     // Compose files have no way to say that a service was renamed.
     private static Service? FindRenamed(IEnumerable<Service> added, Service removed, Mount mount) =>
