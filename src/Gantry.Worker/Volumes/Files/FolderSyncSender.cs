@@ -55,7 +55,9 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
     {
         var settledBefore = isFinal ? long.MinValue : FileTimes.Flush(root, time);
         var (before, digest, folders) = (_sent, new FolderDigest(), new List<FileEntry>());
-        _passes = (_passes.Current, time.GetUtcNow().ToUnixTimeSeconds());
+
+        // Writers wait for the final pass, so it leaves the daily checks to the next one.
+        _passes = (_passes.Current, isFinal ? _passes.Current : time.GetUtcNow().ToUnixTimeSeconds());
         _sent = new Dictionary<string, SentFile>(before.Count, StringComparer.Ordinal);
         FolderScanner.Scan(
             root,
@@ -130,6 +132,8 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
 
     private void Scrub(BinaryWriter writer, FileEntry entry, SentFile sent)
     {
+        if (_passes.Current == _passes.Previous)
+            return;
         if (sent.Blocks?.Where(block => IsScrubDue(block.Value)).ToList() is not [_, ..] due)
             return;
         WriteOpenFile(writer, entry);
