@@ -88,14 +88,11 @@ internal static class HostFolderPlacementRules
                 .Where(path => HostPaths.GetMounted(reader.Spec).Any(other => HostPaths.Overlap(path, other))),
         ];
 
-    private static PlacementRequest Restrict(PlacementRequest request, Snapshot state, HostFolder pin)
-    {
-        var refusals = request.VolumeRefusals.ToDictionary();
-        foreach (var node in state.Nodes.Where(node => node.Id != pin.Node))
-            refusals[node.Id] = (
+    private static PlacementRequest Restrict(PlacementRequest request, Snapshot state, HostFolder pin) =>
+        request.TieToData(state.Nodes, pin.Node, node =>
+            (
                 $"it needs the folder {HostFolderMessages.FormatLocation(state, pin)}",
                 $"copy the folder there and add the constraint node.name=={node.Name}, or list it in x-gantry.shared_folders"
-            );
-        return request with { VolumeRefusals = refusals, IsTiedToData = true };
-    }
+            )
+        );
 }

@@ -19,8 +19,10 @@ internal static class MisplacedTaskFinder
 
     public static IReadOnlySet<TaskId> Find(Snapshot state, Service service, DateTimeOffset now)
     {
+        if (service.Spec.Mode != ServiceMode.Replicated)
+            return ReadOnlySet<TaskId>.Empty;
         var (placement, followsSidecars) = (service.Spec.Placement, FollowsSidecars(state, service));
-        if (service.Spec.Mode != ServiceMode.Replicated || !(followsSidecars || HasRules(placement)))
+        if (!followsSidecars && !HasRules(placement))
             return ReadOnlySet<TaskId>.Empty;
 
         var requirements = new LoadIndependentNodeRequirements(placement);
@@ -63,7 +65,7 @@ internal static class MisplacedTaskFinder
 
     // Its own data comes first.
     private static bool FollowsSidecars(Snapshot state, Service service) =>
-        VolumePlacementRules.FindSidecarHomes(state, service, slot: 1).Any()
+        VolumePlacementRules.FindSidecarsWithVolumes(state, service).Any()
         && !state.GetUses(service).Any()
         && HostFolderRules.FindPin(state, service) is null;
 

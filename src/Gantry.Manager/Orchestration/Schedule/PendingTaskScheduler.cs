@@ -257,7 +257,7 @@ internal sealed class PendingTaskScheduler
             // room for more.
             var isOneByOne =
                 VolumePlacementRules.HasPerSlotRules(service, revision.Container)
-                || VolumePlacementRules.FindSidecarHomes(_state, service, slot: 1).Any();
+                || VolumePlacementRules.FindSidecarsWithVolumes(_state, service).Any();
             for (var placed = 0; placed < alike.Count && !_tx.IsFull; )
             {
                 var fitting = alike.GetRange(placed, isOneByOne ? 1 : Math.Min(_tx.Room, alike.Count - placed));

@@ -1,6 +1,7 @@
 using System.Collections.ObjectModel;
 using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 
 namespace Gantry.Manager.Orchestration.Schedule;
@@ -90,5 +91,19 @@ internal sealed record PlacementRequest(
             Counted = DiscreteResource.FromSpec(spec, container),
             RoundRobinCursor = service.RoundRobinCursor,
         };
+    }
+
+    /// <summary>Rules out all nodes but the one that has the data.</summary>
+    /// <param name="describe">Returns why another node is ruled out, and what would help.</param>
+    public PlacementRequest TieToData(
+        IEnumerable<Node> nodes,
+        NodeId home,
+        Func<Node, (string Reason, string Change)> describe
+    )
+    {
+        var refusals = VolumeRefusals.ToDictionary();
+        foreach (var node in nodes.Where(node => node.Id != home))
+            refusals[node.Id] = describe(node);
+        return this with { VolumeRefusals = refusals, IsTiedToData = true };
     }
 }

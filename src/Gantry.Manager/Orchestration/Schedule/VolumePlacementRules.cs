@@ -22,15 +22,22 @@ internal static class VolumePlacementRules
             .GetVolumes(container)
             .Any(name => VolumeNameTemplate.IsTemplate(name) || VolumeUse.NeedsVolumePerNode(service.Spec));
 
+    /// <summary>Returns the services that share the network of this one, slot by slot, and have volumes.</summary>
+    public static IEnumerable<Service> FindSidecarsWithVolumes(Snapshot state, Service host) =>
+        state
+            .GetServices(host.Stack)
+            .Where(sidecar =>
+                sidecar is { IsRemoved: false, OneOffOf: null, Spec.Mode: ServiceMode.Replicated }
+                && sidecar.Spec.Container.SidecarOf == host.Name
+                && sidecar.GetVolumes(sidecar.Spec.Container).Any()
+            );
+
     /// <summary>
     /// Returns the volumes of the sidecars of a slot, each with the node that has its data. While that node takes no tasks, the
     /// service runs elsewhere without its sidecar.
     /// </summary>
     public static IEnumerable<(Volume Volume, Node Home)> FindSidecarHomes(Snapshot state, Service host, int slot) =>
-        from sidecar in state.GetServices(host.Stack)
-        where
-            sidecar is { IsRemoved: false, OneOffOf: null, Spec.Mode: ServiceMode.Replicated }
-            && sidecar.Spec.Container.SidecarOf == host.Name
+        from sidecar in FindSidecarsWithVolumes(state, host)
         where slot <= sidecar.Spec.Replicas
         from use in state.GetUses(sidecar, sidecar.Spec.Container, slot, node: null)
         let node = use.FindHome(node: null) is { } home ? state.Find(home.Node) : null
@@ -51,12 +58,11 @@ internal static class VolumePlacementRules
             state,
             service
         );
-        if (request.IsTiedToData || FindSidecarHomes(state, service, slot).ToList() is not [var (volume, home), ..])
-            return request;
-        var refusals = request.VolumeRefusals.ToDictionary();
-        foreach (var node in state.Nodes.Where(node => node.Id != home.Id))
-            refusals[node.Id] = VolumeFilter.DescribeRejection(volume.Name, [home], node);
-        return request with { VolumeRefusals = refusals, IsTiedToData = true };
+        return request.IsTiedToData || FindSidecarHomes(state, service, slot).ToList() is not [var (volume, home), ..]
+            ? request
+            : request.TieToData(state.Nodes, home.Id, node =>
+                VolumeFilter.DescribeRejection(volume.Name, [home], node)
+            );
     }
 
     private static PlacementRequest ApplyVolumes(
