@@ -1,3 +1,4 @@
+using Gantry.Cli.Output;
 using Gantry.Tests.Cluster.Simulation;
 
 namespace Gantry.Tests.Cluster;
@@ -27,6 +28,62 @@ public sealed class DependentServiceTests
         await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
 
         Assert.Equal(cluster["one"], Assert.Single(cluster.RunningContainers("shop_proxy")).Node);
+    }
+
+    [Theory]
+    [InlineData("node drain two")]
+    [InlineData("node reboot two")]
+    public async Task A_task_whose_replacement_would_wait_for_a_dependency_is_not_drained_unasked(string command)
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync(
+            "shop",
+            """
+            services:
+              db: {image: 'sim:runs', deploy: {placement: {constraints: [node.name==three]}}}
+              proxy:
+                image: sim:runs
+                depends_on: {db: {condition: service_healthy}}
+                x-gantry: {prefer: [{constraint: node.name == two, weight: 100}]}
+            """
+        );
+        cluster["three"].PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        var refused = await cluster.RunAsync(command, ExitCode.Error);
+
+        Assert.Contains("waiting for db to be healthy", refused.Error, StringComparison.Ordinal);
+        Assert.Equal(cluster["two"], Assert.Single(cluster.RunningContainers("shop_proxy")).Node);
+        await cluster.RunAsync("node drain two --force");
+    }
+
+    [Fact]
+    public async Task A_replica_stays_with_the_data_of_its_sidecar_while_that_of_the_first_is_away()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.RunAsync("node cordon one");
+        await cluster.DeployAsync(
+            "shop",
+            """
+            services:
+              vpn: {image: 'sim:runs', scale: 2}
+              app: {image: 'sim:runs', network_mode: 'service:vpn', scale: 2, volumes: ['data:/d']}
+            volumes: {data: {name: 'data-{{.Task.Slot}}'}}
+            """
+        );
+        var homes = cluster
+            .RunningContainers("shop_app")
+            .OrderBy(container => container.Slot)
+            .Select(container => container.Node)
+            .ToList();
+        await cluster.RunAsync("node uncordon one");
+
+        homes.ForEach(home => home.PowerOff());
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(2));
+        await homes[1].StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(2));
+
+        Assert.Equal(homes[1], Assert.Single(cluster.RunningContainers("shop_app")).Node);
     }
 
     [Fact]

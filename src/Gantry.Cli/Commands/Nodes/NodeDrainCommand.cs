@@ -21,7 +21,8 @@ internal static class NodeDrainCommand
         };
         var force = new Option<bool>("--force")
         {
-            Description = "Drain the node even if services stop because their volumes are on it",
+            Description =
+                "Drain the node even if services stop because their volumes are on it, or a dependency is down",
         };
         return new Command(
             "drain",
@@ -201,7 +202,7 @@ internal static class NodeDrainCommand
         context.Printer.WriteLine(
             context.IsQuiet
                 ? node.Id.ToString()
-                : $"{node.Name} runs no tasks. It may still have data: 'gantry node rm' checks that."
+                : $"{node.Name} runs no tasks. Its volumes stay on it: see 'gantry volume ls'."
         );
         return ExitCode.Ok;
     }

@@ -48,6 +48,11 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
                 $"Node {node.Name} cannot be drained: several replicas of {service} can run nowhere else, and a drain does not stop them all. Scale the service down first, or reboot on the machine itself."
             );
 
+        if (!force && DrainPlanBuilder.DescribeWaitingReplacement(state, node) is { } waiting)
+            throw ApiProblemFactory.CreateRefused(
+                $"A reboot of {node.Name} would stop a task that cannot be replaced now. {waiting} Repair that service first, or accept that with --force."
+            );
+
         List<string> volumes =
         [
             .. DrainPlanBuilder.FindVolumes(state, node, change.Now).Select(volume => volume.Name),

@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Reconcile;
 using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
@@ -53,6 +54,18 @@ internal static class DrainPlanBuilder
                 && tasks.Count(task => FindReason(state, task, now) is not null)
                     > DisruptionBudget.GetMaxUnavailable(service)
             select service.FullName
+        ).FirstOrDefault();
+
+    /// <returns>A sentence about a serving task whose replacement would wait for a dependency; null if there is none.</returns>
+    public static string? DescribeWaitingReplacement(Snapshot state, Node node) =>
+        (
+            from task in state.GetTasksOnNode(node.Id)
+            where task is { IsInService: true, Slot: > 0, Run: null }
+            let service = state.Find(task.ServiceId)
+            where service is not null
+            let reason = ServiceStartPrerequisiteCheck.FindUnmetDependency(state, service)
+            where reason is not null
+            select $"The replacement of {task.Name} would be {reason}."
         ).FirstOrDefault();
 
     private static string DescribeNoTarget(Snapshot state, Node node, VolumeMovePlan plan) =>

@@ -19,7 +19,17 @@ internal static class ServiceStartPrerequisiteCheck
             return $"waiting for a port: {problem.TrimEnd('.')}";
         if (ProjectVolumeRules.DescribeBlockingJob(state, service) is { } blocker)
             return blocker;
+        if (FindUnmetDependency(state, service) is { } missing)
+            return missing;
 
+        return ReleaseHold.FindJob(state, service) is { } job
+            ? DescribeIncompleteJob(state, job)
+            : ExclusiveResourceHandover.GetWaitReason(state, service);
+    }
+
+    /// <returns>Which entry of <c>depends_on</c> a new task would wait for, for display; null if for none.</returns>
+    public static string? FindUnmetDependency(Snapshot state, Service service)
+    {
         foreach (var dependency in service.StartDependencies)
         {
             if (state.FindService(service.Stack, dependency.Service) is not { IsRemoved: false } other)
@@ -33,9 +43,7 @@ internal static class ServiceStartPrerequisiteCheck
                 return missing;
         }
 
-        return ReleaseHold.FindJob(state, service) is { } job
-            ? DescribeIncompleteJob(state, job)
-            : ExclusiveResourceHandover.GetWaitReason(state, service);
+        return null;
     }
 
     /// <summary>

@@ -44,7 +44,7 @@ public sealed class DrainTests
         Assert.Equal(
             (
                 0,
-                "shop_web.1: it is stopping\nshop_web.1: still\nn1 runs no tasks. It may still have data: 'gantry node rm' checks that.\n"
+                "shop_web.1: it is stopping\nshop_web.1: still\nn1 runs no tasks. Its volumes stay on it: see 'gantry volume ls'.\n"
             ),
             (result.ExitCode, result.Out)
         );
