@@ -135,8 +135,8 @@ internal static class VolumeCommands
     {
         if (context.Get(context.Common.Watch))
             throw CliException.CreateUsageError("--size measures the volumes once and cannot be used with --watch.");
-        var uses = (await VolumeRemovalCommands.UsesAsync(context, isMeasured: true, ct))
-            .Where(u => u.Bytes >= 0)
+        var uses = (await VolumeRemovalCommands.ReadUsageAsync(context, isMeasured: true, ct))
+            .Items.Where(u => u.Bytes >= 0)
             .ToLookup(u => u.Name, u => u.Bytes);
         return volume => volume with { Bytes = uses.Contains(volume.Name) ? uses[volume.Name].Sum() : null };
     }

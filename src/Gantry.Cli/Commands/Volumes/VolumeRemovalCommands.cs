@@ -66,15 +66,18 @@ internal static class VolumeRemovalCommands
             .With(shared.Common.Yes, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var used = (await UsesAsync(context, isMeasured: false, ct))
-                    .Where(u => u.Containers > 0)
-                    .Select(u => u.Name)
-                    .ToHashSet();
+                var usage = await ReadUsageAsync(context, isMeasured: false, ct);
+                var used = usage.Items.Where(u => u.Containers > 0).Select(u => u.Name).ToHashSet();
                 var list = await context.Api.CallAsync(VolumeApi.List, ct);
                 var unused = list.Items.Where(v => v.Kept && !used.Contains(v.Name)).ToList();
                 var folders = unused.Select(v => v.Name).Where(ProjectVolumeName.HoldsFolder).ToList();
                 if (unused.RemoveAll(v => folders.Contains(v.Name)) > 0)
                     context.Printer.WriteNote(ProjectVolumeName.DescribeKept(folders));
+                var spares = FindSpareCopies(unused, usage.Missing);
+                if (unused.RemoveAll(v => spares.Contains(v.Name)) > 0)
+                    context.Printer.WriteNote(
+                        $"Kept, because the node with the original does not respond: {string.Join(", ", spares)}. To remove them anyway, use 'gantry volume rm'."
+                    );
                 if (unused.Count > 0)
                     return await RemoveAllAsync(context, unused, node: null, ct);
                 context.Printer.WriteNote(
@@ -88,7 +91,7 @@ internal static class VolumeRemovalCommands
 
     /// <summary>Queries all nodes for their volume usage, and reports those that did not respond.</summary>
     /// <param name="isMeasured">Whether to include sizes.</param>
-    public static async Task<IReadOnlyList<VolumeDiskUsage>> UsesAsync(
+    public static async Task<VolumeDiskUsageResponse> ReadUsageAsync(
         CommandContext context,
         bool isMeasured,
         CancellationToken ct
@@ -103,8 +106,20 @@ internal static class VolumeRemovalCommands
             context.Printer.WriteWarning(
                 $"No response from {string.Join(", ", uses.Missing)}: volumes on these nodes are not included."
             );
-        return uses.Items;
+        return uses;
     }
+
+    // The removal of the original is refused, and its node may never return.
+    private static List<string> FindSpareCopies(List<VolumeItem> volumes, IReadOnlyList<string> missingNodes) =>
+        [
+            .. from original in volumes
+            where original.Nodes.Intersect(missingNodes).Any()
+            from copy in volumes
+            where
+                copy.Name == VolumeStandby.GetName(original.Name)
+                || SetAsideVolumeName.FindOriginal(copy.Name) == original.Name
+            select copy.Name,
+        ];
 
     private static async Task<int> RemoveAllAsync(
         CommandContext context,

@@ -266,6 +266,24 @@ public sealed class StandbyTests
     }
 
     [Fact]
+    public async Task A_prune_keeps_the_copy_of_a_removed_stack_while_the_home_is_off()
+    {
+        await using var shop = await Shop.StartAsync(Policy);
+        await shop.Cluster.AdvanceAsync(Interval);
+        await shop.RunAsync("stack rm shop --yes");
+        shop.Home.PowerOff();
+        await shop.Cluster.AdvanceAsync(Interval);
+
+        await shop.Cluster.TryRunAsync("volume prune --yes");
+        Assert.Equal(["first", "first"], ReadStandby(shop.Cluster["one"]));
+
+        await shop.Home.StartAsync();
+        await shop.Cluster.AdvanceAsync(Interval);
+        await shop.RunAsync("volume prune --yes");
+        Assert.All(shop.Cluster.Nodes, node => Assert.Empty(Shop.ListVolumes(node)));
+    }
+
+    [Fact]
     public async Task A_copy_goes_on_following_the_same_data_after_a_restart_or_a_new_deploy()
     {
         await using var shop = await Shop.StartAsync(Policy);
