@@ -83,6 +83,9 @@ public sealed record NodeReport(
     /// <summary>Whether a write to its data directory hangs.</summary>
     public bool IsDiskStalled { get; init; }
 
+    /// <inheritdoc cref="Node.DiskProblem"/>
+    public string? DiskProblem { get; init; }
+
     /// <summary>The names of the nodes from which no packet arrives through the mesh.</summary>
     public IReadOnlyList<string> SilentPeers
     {

@@ -195,6 +195,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
             IngressBlockedSince = KeepSince(report.IngressProblem is not null, node.IngressBlockedSince),
             MeshProblem = report.MeshProblem,
             RulesProblem = report.RulesProblem,
+            DiskProblem = report.DiskProblem,
             DiskStalledSince = KeepSince(report.IsDiskStalled, node.DiskStalledSince),
             SilentPeers = FindSilentPeers(node, report),
         };

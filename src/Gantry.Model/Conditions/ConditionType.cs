@@ -13,6 +13,7 @@ public static class ConditionType
     public const string CrashLoop = "crash_loop";
     public const string DiskFilling = "disk_filling";
     public const string DiskStalled = "disk_stalled";
+    public const string DiskUnwritable = "disk_unwritable";
     public const string DrillFailed = "drill_failed";
     public const string FolderLeftBehind = "folder_left_behind";
     public const string FrequentRestarts = "frequent_restarts";

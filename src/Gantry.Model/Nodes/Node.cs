@@ -194,6 +194,10 @@ public sealed record Node(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public DateTimeOffset? DiskStalledSince { get; init; }
 
+    /// <summary>Why it cannot write to its data directory. Null: it can.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? DiskProblem { get; init; }
+
     /// <summary>The names of the ready nodes that it cannot reach through the mesh. Null: none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public IReadOnlyList<string>? SilentPeers { get; init; }

@@ -133,6 +133,7 @@ internal sealed class NodeStatusReporter(
             MeshProblem = mesh.Link is null ? mesh.Problem : null,
             RulesProblem = discovery.Failure,
             IsDiskStalled = stateFiles.IsDiskStalled,
+            DiskProblem = stateFiles.DiskProblem,
             SilentPeers = mesh.Link?.SilentPeers ?? [],
         };
         return _sendsInventory ? await statusCollector.AddInventoryAsync(report, mesh.Assigned, ct) : report;

@@ -40,6 +40,9 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> type
     /// <summary>How long the current write has taken so far; zero if there is none.</summary>
     public TimeSpan WriteTime => _writingSince is { } since ? time.GetElapsedTime(since.Value) : TimeSpan.Zero;
 
+    /// <summary>Why the newest content could not be written; null if it was, or no attempt has ended.</summary>
+    public string? Problem { get; private set; }
+
     /// <returns>Null if the file is missing or invalid.</returns>
     /// <param name="checkedForm">
     /// Converts the content; throws <see cref="FormatException"/> if it is well-formed but wrong.
@@ -135,7 +138,7 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> type
         if (_newest is not { } content)
             return true;
         var bytes = JsonSerializer.SerializeToUtf8Bytes(content, typeInfo);
-        if (bytes.AsSpan().SequenceEqual(_written))
+        if (Problem is null && bytes.AsSpan().SequenceEqual(_written))
             return true;
         _writingSince = new(time.GetTimestamp());
         try
@@ -143,12 +146,12 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> type
             if (CreatesFolder)
                 Directory.CreateDirectory(Path.GetDirectoryName(path)!, OwnerOnly);
             DurableFile.Write(path, bytes);
-            _written = bytes;
+            (_written, Problem) = (bytes, null);
             return true;
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            LogNotWritten(path, ex.Message);
+            LogNotWritten(path, Problem = ex.Message);
             return false;
         }
         finally

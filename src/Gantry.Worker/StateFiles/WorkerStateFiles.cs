@@ -75,6 +75,9 @@ internal sealed class WorkerStateFiles(
     /// <summary>Whether a write to the data folder hangs. Each assignment and each change of a route causes one.</summary>
     public bool IsDiskStalled => _routes.WriteTime > StalledAfter || _revisions[^1].WriteTime > StalledAfter;
 
+    /// <summary>Why such a write has failed; null if the last ones have succeeded.</summary>
+    public string? DiskProblem => _routes.Problem ?? _revisions[^1].Problem;
+
     /// <summary>Whether the data folder is older than what this machine has followed since its boot.</summary>
     public bool IsSetBack() => LoadRevision() != _revisions[^1].Load(revision => revision);
 

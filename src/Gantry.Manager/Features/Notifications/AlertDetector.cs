@@ -41,6 +41,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.CrashLoop] = "{0} is in a crash loop",
         [ConditionType.DiskFilling] = "The disk of node {0} is filling up",
         [ConditionType.DiskStalled] = "The disk of node {0} hangs",
+        [ConditionType.DiskUnwritable] = "Node {0} cannot write to its disk",
         [ConditionType.DrillFailed] = "The backup drill of {0} has failed or is overdue",
         [ConditionType.FolderLeftBehind] = "{0} has moved without its host folder",
         [ConditionType.FrequentRestarts] = "{0} keeps failing",

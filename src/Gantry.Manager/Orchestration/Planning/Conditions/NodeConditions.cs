@@ -25,7 +25,7 @@ internal static class NodeConditions
                     FindFlapping(node),
                     FindRejection(state, node),
                     FindStalledDisk(node),
-                    FindFullDisk(state, node),
+                    FindFullDisk(state, node) ?? FindUnwritableDisk(node),
                     FindIngressProblem(node),
                 }.OfType<Condition>(),
             ];
@@ -190,6 +190,17 @@ internal static class NodeConditions
             {
                 Since = since,
             }
+            : null;
+
+    private static Condition? FindUnwritableDisk(Node node) =>
+        node is { State: NodeState.Ready, DiskProblem: { } problem }
+            ? Create(
+                node,
+                ConditionType.DiskUnwritable,
+                ConditionReason.Failed,
+                $"it cannot write to its data directory: {problem}",
+                "Check the free space, the mount options and the kernel's log (dmesg)."
+            )
             : null;
 
     private static Condition? FindFullDisk(Snapshot state, Node node) =>
