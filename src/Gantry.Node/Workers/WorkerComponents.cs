@@ -111,7 +111,9 @@ internal sealed class WorkerComponents : IDisposable
             logs.CreateLogger<MeshReconciler>()
         );
         if (state?.Mesh is { } saved)
-            mesh.Restore(saved, firstId, Identity.GetCurrentAddress);
+            mesh.Restore(saved, firstId, advertised =>
+                Identity.HasMoved(advertised, stateFiles.LoadAddresses(), network.ListAddresses())
+            );
         var pulled = new PulledImages(stateFiles.LoadImages(), stateFiles.Save);
         var images = new NodeImagePuller(
             engine,

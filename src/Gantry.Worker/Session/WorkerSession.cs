@@ -93,6 +93,8 @@ internal sealed partial class WorkerSession(
                         ?? await statusCollector.FindFollowedAsync(stateFiles.LoadRevision(), stoppingToken),
                 };
                 var helloResponse = await managerClient.RegisterAsync(hello, stoppingToken);
+                if (properties.Addresses is [_, ..])
+                    stateFiles.SaveAddresses(properties.Addresses);
                 (_term, _earlierVersions, _version) = (helloResponse.Term, _earlierVersions + _version, 0);
                 (_reporter.SendsInventory, _volumesToRemove) = (false, []);
                 contact.HeartbeatEvery =

@@ -53,6 +53,13 @@ internal sealed class WorkerStateFiles(
         log
     );
 
+    private readonly JsonStateFile<IReadOnlyList<string>> _addresses = new(
+        Path.Combine(folder, "addresses.json"),
+        WorkerStateJsonContext.Default.IReadOnlyListString,
+        time,
+        log
+    );
+
     // It changes every second, and no container survives a boot.
     private readonly JsonStateFile<LastContact> _contact = new(
         Path.Combine(machineFolder ?? folder, "contact.json"),
@@ -98,6 +105,11 @@ internal sealed class WorkerStateFiles(
 
     public void Save(FollowedRevision revision) => _revisions.ForEach(file => file.Put(revision));
 
+    /// <summary>Returns the addresses that this machine had when a manager last accepted it; empty if they are unknown.</summary>
+    public IReadOnlyList<string> LoadAddresses() => _addresses.Load(addresses => addresses) ?? [];
+
+    public void SaveAddresses(IReadOnlyList<string> addresses) => _addresses.Put(addresses);
+
     /// <summary>Null if nothing is stored.</summary>
     public ServiceDiscoveryState? LoadRoutes() => _routes.Load(stored => stored.ToKnown());
 
@@ -113,6 +125,7 @@ internal sealed class WorkerStateFiles(
         _routes.Flush();
         _images.Flush();
         _ingress.Flush();
+        _addresses.Flush();
         _revisions.ForEach(file => file.Flush());
     }
 
@@ -124,6 +137,7 @@ internal sealed class WorkerStateFiles(
             _routes.RunAsync(stoppingToken),
             _images.RunAsync(stoppingToken),
             _ingress.RunAsync(stoppingToken),
+            _addresses.RunAsync(stoppingToken),
             .. _revisions.Select(file => file.RunAsync(stoppingToken)),
         ]);
 }

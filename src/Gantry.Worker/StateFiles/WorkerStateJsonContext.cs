@@ -15,6 +15,7 @@ namespace Gantry.Worker.StateFiles;
 )]
 [JsonSerializable(typeof(SavedTask))]
 [JsonSerializable(typeof(LastContact))]
+[JsonSerializable(typeof(IReadOnlyList<string>))]
 [JsonSerializable(typeof(IReadOnlyList<SavedSecret>))]
 [JsonSerializable(typeof(FollowedRevision))]
 [JsonSerializable(typeof(StoredServiceDiscoveryState))]

@@ -26,4 +26,11 @@ internal sealed record WorkerIdentity(NodeId Id, string Name, string Address)
     public string? Version { get; init; }
 
     public string GetCurrentAddress() => DetectAddress?.Invoke() ?? Address;
+
+    /// <summary>Whether the machine has another address than before. A clone may still advertise that of its original.</summary>
+    /// <param name="advertised">The address that it advertised before.</param>
+    /// <param name="before">The addresses that its interfaces had; empty if they are unknown.</param>
+    /// <param name="now">Those that they have now.</param>
+    public bool HasMoved(string advertised, IReadOnlyList<string> before, IReadOnlyList<string> now) =>
+        advertised != GetCurrentAddress() || (before.Count > 0 && !before.Intersect(now).Any());
 }

@@ -54,6 +54,42 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
+    public async Task A_clone_that_advertises_the_address_of_its_original_stays_out_of_the_mesh()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        var node = cluster["two"];
+        node.PowerOff();
+        node.InterfaceAddress = "192.0.2.9";
+        node.Disconnect(cluster["one"]);
+
+        await node.StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        Assert.False(node.Kernel.IsInMesh);
+
+        // Without an original, it is a machine behind NAT that got another address.
+        node.Reconnect(cluster["one"]);
+        await cluster.AdvanceUntilAsync(() => node.Kernel.IsInMesh);
+    }
+
+    [Fact]
+    public async Task A_data_directory_that_cannot_be_written_is_a_condition_until_it_can()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        var path = $"{cluster["two"].Settings.DataDirectory}/routes.json";
+        File.Delete(path);
+        Directory.CreateDirectory(path);
+
+        await cluster.DeployAsync("shop", "services: {web: {image: 'sim:runs', deploy: {mode: global}}}");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        Assert.Matches("two.*disk_unwritable|disk_unwritable.*two", (await cluster.TryRunAsync("conditions")).Out);
+
+        Directory.Delete(path);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        Assert.Empty(await cluster.ListConditionsAsync());
+    }
+
+    [Fact]
     public async Task A_manager_that_was_set_back_replaces_a_task_that_has_ended_since_and_can_remove_its_stack()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 2);

@@ -36,7 +36,7 @@ internal sealed partial class MeshReconciler(
     private readonly SuspectedPeerTracker _suspects = new(link, time);
     private readonly MeshMtuSearch _mtu = new(link, time);
     private volatile AssignedMesh? _assigned;
-    private (AssignedMesh Mesh, Func<string> GetAddress)? _restored;
+    private (AssignedMesh Mesh, Func<string, bool> HasMoved)? _restored;
     private AssignedMesh? _applied;
     private IReadOnlyList<string> _foreign = [];
     private volatile AppliedMeshConfig? _appliedMesh;
@@ -57,14 +57,14 @@ internal sealed partial class MeshReconciler(
 
     /// <summary>Starts with the nodes that the previous process knew.</summary>
     /// <param name="firstId">Stands for this node in a mesh from before it joined again.</param>
-    /// <param name="getAddress">Returns the address that this machine would give the manager now.</param>
-    public void Restore(AssignedMesh mesh, NodeId firstId, Func<string> getAddress)
+    /// <param name="hasMoved">Gets the saved address of this node, and returns whether the machine is elsewhere now.</param>
+    public void Restore(AssignedMesh mesh, NodeId firstId, Func<string, bool> hasMoved)
     {
         _assigned = mesh with
         {
             Nodes = [.. mesh.Nodes.Select(node => node.Id == firstId ? node with { Id = self } : node)],
         };
-        _restored = (_assigned, getAddress);
+        _restored = (_assigned, hasMoved);
     }
 
     /// <summary>
@@ -176,9 +176,9 @@ internal sealed partial class MeshReconciler(
     // WireGuard sends a node's traffic to whichever machine last used its key. So a machine with another address than the
     // saved one waits until a manager has accepted it.
     private bool MayBeClone(AssignedMesh mesh) =>
-        _restored is var (restored, getAddress)
+        _restored is var (restored, hasMoved)
         && ReferenceEquals(mesh, restored)
-        && mesh.Nodes.Any(node => node.Id == self && node.Address != getAddress());
+        && mesh.Nodes.Any(node => node.Id == self && hasMoved(node.Address));
 
     private void StayOut()
     {

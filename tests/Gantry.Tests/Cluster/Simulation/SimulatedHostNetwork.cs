@@ -35,6 +35,8 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
 
     public HashSet<string> MeshInterfaces { get; } = [];
 
+    public string? InterfaceAddress { private get; init; }
+
     public bool IsInMesh { get; private set; }
 
     public int Mtu { get; private set; } = MeshMtuLimits.Max;
@@ -67,7 +69,7 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
 
     public void ServeDns(DnsServer server, IReadOnlySet<IPEndPoint> addresses) => Dns = server;
 
-    public IReadOnlyList<string> ListAddresses() => [address];
+    public IReadOnlyList<string> ListAddresses() => [InterfaceAddress ?? address];
 
     public IReadOnlyList<string> ListRanges() => [$"{address}/32"];
 

@@ -89,6 +89,9 @@ internal sealed class TestNode : IAsyncDisposable
 
     public string Address => Settings.Advertise;
 
+    /// <summary>What the machine has from its next boot on, if that is not the address that it advertises.</summary>
+    public string? InterfaceAddress { get; set; }
+
     public MachineClock Clock { get; }
 
     public SimulatedEngine Engine { get; }
@@ -295,7 +298,10 @@ internal sealed class TestNode : IAsyncDisposable
         Directory.Delete($"{_root}/run", recursive: true);
         Engine.ComeUp();
         Reconnect();
-        return new SimulatedHostNetwork(_cluster.Network, Address, $"{_root}/proc");
+        return new SimulatedHostNetwork(_cluster.Network, Address, $"{_root}/proc")
+        {
+            InterfaceAddress = InterfaceAddress,
+        };
     }
 
     // As root, a worker may have mounted a file system there.
