@@ -229,6 +229,11 @@ public sealed class DangerTests
             "renew: {image: 'sim:exit-0-after-1s', volumes: ['data:/d'], deploy: {mode: replicated-job}}";
         await using var cluster = await TestCluster.StartAsync();
         await cluster.DeployAsync("shop", Compose(Job));
+        await File.WriteAllTextAsync(
+            cluster["one"].GetVolumePath("shop_data", "account"),
+            "key",
+            TestContext.Current.CancellationToken
+        );
         cluster.WriteFile("compose.yaml", Compose(Job, "name: other"));
 
         var refused = await cluster.RunAsync("deploy shop --yes", ExitCode.Error);
