@@ -44,6 +44,7 @@ public sealed class DependentServiceTests
               proxy:
                 image: sim:runs
                 depends_on: {db: {condition: service_healthy}}
+                deploy: {update_config: {order: stop-first}}
                 x-gantry: {prefer: [{constraint: node.name == two, weight: 100}]}
             """
         );
@@ -55,6 +56,32 @@ public sealed class DependentServiceTests
         Assert.Contains("waiting for db to be healthy", refused.Error, StringComparison.Ordinal);
         Assert.Equal(cluster["two"], Assert.Single(cluster.RunningContainers("shop_proxy")).Node);
         await cluster.RunAsync("node drain two --force");
+    }
+
+    [Theory]
+    [InlineData("service_started")]
+    [InlineData("service_healthy")]
+    public async Task A_forced_drain_ends_although_it_stops_the_database_that_the_other_tasks_depend_on(
+        string condition
+    )
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.RunAsync("node cordon one");
+        await cluster.DeployAsync(
+            "shop",
+            $$$"""
+            services:
+              db: {image: 'sim:runs', volumes: ['data:/d']}
+              web: {image: 'sim:pull-5s', depends_on: {db: {condition: {{{condition}}} }}, scale: 3}
+            volumes: {data: {}}
+            """
+        );
+        await cluster.RunAsync("node uncordon one");
+
+        await cluster.TryRunAsync("node drain two --force");
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(["one", "one", "one"], cluster.RunningContainers().Select(container => container.Node.Name));
     }
 
     [Fact]

@@ -56,13 +56,13 @@ internal static class DrainPlanBuilder
             select service.FullName
         ).FirstOrDefault();
 
-    /// <returns>A sentence about a serving task whose replacement would wait for a dependency; null if there is none.</returns>
+    /// <returns>A sentence about a task that would stop first, and whose replacement would wait for a dependency; null if there is none.</returns>
     public static string? DescribeWaitingReplacement(Snapshot state, Node node) =>
         (
             from task in state.GetTasksOnNode(node.Id)
             where task is { IsInService: true, Slot: > 0, Run: null }
             let service = state.Find(task.ServiceId)
-            where service is not null
+            where service is not null && !StartFirstPolicy.IsSafe(service)
             let reason = ServiceStartPrerequisiteCheck.FindUnmetDependency(state, service)
             where reason is not null
             select $"The replacement of {task.Name} would be {reason}."

@@ -1,6 +1,7 @@
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Jobs;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 
@@ -39,7 +40,10 @@ internal static class ServiceStartPrerequisiteCheck
                 continue;
             }
 
-            if (DescribeUnmetCondition(state, service, other, dependency.Condition) is { } missing)
+            if (
+                DescribeUnmetCondition(state, service, other, dependency.Condition) is { } missing
+                && !WouldBlockDrain(state, service, other)
+            )
                 return missing;
         }
 
@@ -61,6 +65,17 @@ internal static class ServiceStartPrerequisiteCheck
             || state.FindService(previous.Stack, dependency.Service) is not { IsRemoved: false } other
             || DescribeUnmetCondition(state, previous, other, dependency.Condition) is null
         );
+
+    // A database that a drain has stopped returns only after the drain, so the tasks that must leave cannot wait for it.
+    private static bool WouldBlockDrain(Snapshot state, Service service, Service other) =>
+        HasRun(state, service)
+        && state.GetTasks(other.Id).Where(t => t.IsLive).ToList() is [_, ..] waiting
+        && waiting.TrueForAll(t => t.Observed.IsUnschedulable)
+        && state
+            .GetTasks(service.Id)
+            .Any(t =>
+                t is { IsLive: true, NodeId: { } node } && state.Find(node)?.Availability == NodeAvailability.Drain
+            );
 
     private static string? DescribeUnmetCondition(
         Snapshot state,

@@ -114,6 +114,11 @@ internal static class DrainBlockerFinder
                 $"its replacement {(StartFirstPolicy.IsSafe(service) ? "is receiving traffic" : "is ready")}.{DescribeDisruptionWait(state, service)}",
                 false
             );
+        if (
+            successor.Desired == DesiredTaskState.Ready
+            && ServiceStartPrerequisiteCheck.GetWaitReason(state, service) is { } waiting
+        )
+            return ($"its replacement on {there} is {waiting}", false);
         return successor.State == TaskState.Running
             ? ($"its replacement on {there} is running, but not healthy yet", false)
             : ($"its replacement on {there} is {successor.State.ToDisplayString()}: {FormatMessage(successor)}", false);
