@@ -13,10 +13,16 @@ internal sealed record ProcessUsage(int Pid, string Name, long Ticks, long Bytes
             .. from machine in machines
             from pid in machine.Network.Processes
             let fields = TryReadStat(pid)
-            where fields is [_, "(gantry)" or "(etcd)" or "(dockerd)" or "(containerd)", ..]
+            let name = fields.ElementAtOrDefault(1) switch
+            {
+                // The tests start etcd through a link that has its version.
+                "(etcd-3.5)" => "etcd",
+                var other => other?.Trim('(', ')'),
+            }
+            where name is "gantry" or "etcd" or "dockerd" or "containerd"
             select new ProcessUsage(
                 pid,
-                fields[1].Trim('(', ')'),
+                name,
                 fields[13..17].Sum(Parse),
                 Parse(fields[23]) * Environment.SystemPageSize
             ),
