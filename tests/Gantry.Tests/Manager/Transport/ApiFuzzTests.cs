@@ -137,17 +137,12 @@ public sealed class ApiFuzzTests
                 TestContext.Current.CancellationToken
             );
             timeoutCts.CancelAfter(WaitTimeout);
-            using var response = await rig.Http.SendAsync(
-                request,
-                HttpCompletionOption.ResponseHeadersRead,
-                timeoutCts.Token
-            );
+            var description = $"Seed {seed}, request {i}: {route.Method} {request.RequestUri}\n{request.Headers}\n{body}";
+            using var response = await SendAsync(rig.Http, request, description, timeoutCts.Token);
 
             // 503 is the answer when no worker can be asked, as here.
             if ((int)response.StatusCode is >= 500 and not 503)
-                Assert.Fail(
-                    $"Seed {seed}, request {i}: {route.Method} {request.RequestUri} answered {await response.Content.ReadAsStringAsync(timeoutCts.Token)}\n{request.Headers}\n{body}"
-                );
+                Assert.Fail($"{description}\nanswered {await response.Content.ReadAsStringAsync(timeoutCts.Token)}");
             if (response.Content.Headers.ContentType?.MediaType is "application/json" or "application/problem+json")
                 AssertHidden(await response.Content.ReadAsStringAsync(timeoutCts.Token));
             if (i % 50 == 0 || i == count - 1)
@@ -161,6 +156,23 @@ public sealed class ApiFuzzTests
                 text.Contains(Secret, StringComparison.Ordinal) || text.Contains(encoded, StringComparison.Ordinal),
                 $"Seed {seed}: {text}"
             );
+    }
+
+    private static async Task<HttpResponseMessage> SendAsync(
+        HttpClient http,
+        HttpRequestMessage request,
+        string description,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
+        }
+        catch (OperationCanceledException ex)
+        {
+            throw new TimeoutException($"{description}\ngot no answer", ex);
+        }
     }
 
     private static string Path(Random random, ApiRoute route) =>
