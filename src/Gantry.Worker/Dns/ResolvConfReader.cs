@@ -12,7 +12,7 @@ internal sealed class ResolvConfReader(string path)
     private (DateTime Written, long Bytes) _seen;
     private IReadOnlyList<IPEndPoint> _servers = [];
 
-    /// <returns>Empty if the file lists none or has never existed.</returns>
+    /// <returns>The last servers that the file has listed; empty if it never had one.</returns>
     public IReadOnlyList<IPEndPoint> GetServers()
     {
         // One stat per forwarded query is cheap. A file watch could silently break when the file is replaced by a
@@ -26,7 +26,9 @@ internal sealed class ResolvConfReader(string path)
                 var state = (file.LastWriteTimeUtc, file.Length);
                 if (state != _seen)
                 {
-                    _servers = Parse(File.ReadAllText(file.FullName));
+                    // A DHCP client empties the file while it has no lease.
+                    if (Parse(File.ReadAllText(file.FullName)) is [_, ..] servers)
+                        _servers = servers;
                     _seen = state;
                 }
             }

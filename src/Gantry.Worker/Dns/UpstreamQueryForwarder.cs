@@ -13,9 +13,9 @@ namespace Gantry.Worker.Dns;
 internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> servers, TimeProvider time)
 {
     // The engine's resolver inside the container waits 4 s (libnetwork's extIOTimeout) and the C library 5 s: three
-    // tries of this length leave time to reply with an error, which is better than no reply.
+    // such intervals leave time to reply with an error, which is better than no reply.
     private const int MaxAttempts = 3;
-    private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(1.2);
+    private static readonly TimeSpan AttemptInterval = TimeSpan.FromSeconds(1.2);
 
     // Fits every path on the internet without fragmentation (DNS flag day 2020).
     private const int PayloadBytes = 1232;
@@ -37,39 +37,49 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
     )
     {
         // The container's own servers are asked in the order that the user chose; of the host's, any may answer.
-        var hasOwn = own.Count > 0;
-        var all = SelectServers(own);
-        byte[]? failure = null;
-        for (var i = 0; i < MaxAttempts && all.Count > 0; i++)
+        var (all, first) = (SelectServers(own), own.Count > 0 ? 0 : Volatile.Read(ref _preferred));
+        using var timeout = new CancellationTokenSource(MaxAttempts * AttemptInterval, time);
+        using var running = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
+
+        // An attempt stays open when the next one begins, because its server may only be slow.
+        var open = new Dictionary<Task, int>();
+        var (attempts, limit, result) = (0, all.Count > 0 ? MaxAttempts : 0, (byte[]?)null);
+        while (attempts < limit || open.Count > 0)
         {
-            var index = ((hasOwn ? 0 : Volatile.Read(ref _preferred)) + i) % all.Count;
-            var reply = await TryQueryAsync(all[index], packet, query, ct);
-            if (reply is null)
-                continue;
-            if (IsFinal(reply))
+            if (attempts < limit)
             {
-                if (!hasOwn)
-                    Volatile.Write(ref _preferred, index);
-                return reply;
+                var index = (first + attempts++) % all.Count;
+                open.Add(TryQueryAsync(all[index], packet, query, running.Token), index);
             }
 
-            failure = reply;
-            if (i == all.Count - 1)
-                return failure;
+            var ended = await Task.WhenAny(
+                attempts < limit ? open.Keys.Append(Task.Delay(AttemptInterval, time, running.Token)) : open.Keys
+            );
+            if (!open.Remove(ended, out var server) || await (Task<byte[]?>)ended is not { } reply)
+                continue;
+
+            // No server is asked again after an error.
+            (result, limit) = (reply, Math.Min(limit, all.Count));
+            if (!IsFinal(reply))
+                continue;
+            if (own.Count == 0)
+                Volatile.Write(ref _preferred, server);
+            break;
         }
 
-        return failure;
+        await running.CancelAsync();
+        await Task.WhenAll(open.Keys);
+        ct.ThrowIfCancellationRequested();
+        return result;
     }
 
-    private async Task<byte[]?> TryQueryAsync(
+    private static async Task<byte[]?> TryQueryAsync(
         IPEndPoint server,
         ReadOnlyMemory<byte> packet,
         DnsQuery query,
         CancellationToken ct
     )
     {
-        using var timeout = new CancellationTokenSource(AttemptTimeout, time);
-        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
         byte[]? reply = null;
         try
         {
@@ -78,14 +88,10 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
             var message = new byte[query.QuestionEnd + 16];
             var length = DnsReplyWriter.WriteUpstreamQuery(message, packet.Span, query, id, PayloadBytes);
             var question = message.AsMemory(0, length);
-            reply = await QueryOverUdpAsync(server, question, query, linkedCts.Token);
-            return IsTruncated(reply) ? await QueryOverTcpAsync(server, question, query, linkedCts.Token) : reply;
+            reply = await QueryOverUdpAsync(server, question, query, ct);
+            return IsTruncated(reply) ? await QueryOverTcpAsync(server, question, query, ct) : reply;
         }
-        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
-        {
-            return reply;
-        }
-        catch (Exception ex) when (ex is SocketException or IOException)
+        catch (Exception ex) when (ex is SocketException or IOException or OperationCanceledException)
         {
             return reply;
         }

@@ -23,7 +23,7 @@ public sealed class ResolvConfReaderTests : IDisposable
     }
 
     [Fact]
-    public void A_changed_file_is_read_again_and_a_missing_one_keeps_the_last_servers()
+    public void A_changed_file_is_read_again_and_an_empty_or_missing_one_keeps_the_last_servers()
     {
         var conf = new ResolvConfReader(Conf);
         Assert.Empty(conf.GetServers());
@@ -33,6 +33,9 @@ public sealed class ResolvConfReaderTests : IDisposable
 
         File.WriteAllText(Conf, "nameserver 192.0.2.1\nnameserver 192.0.2.2\n");
         Assert.Equal([Server("192.0.2.1"), Server("192.0.2.2")], conf.GetServers());
+
+        File.WriteAllText(Conf, "# no lease\n");
+        Assert.Equal(2, conf.GetServers().Count);
 
         File.Delete(Conf);
         Assert.Equal(2, conf.GetServers().Count);

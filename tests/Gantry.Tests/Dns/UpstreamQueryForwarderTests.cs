@@ -91,6 +91,24 @@ public sealed class UpstreamQueryForwarderTests
     }
 
     [Fact]
+    public async Task An_answer_counts_that_arrives_after_the_next_attempt_has_begun()
+    {
+        var isFirst = true;
+        await using var slow = new FakeUpstream(
+            (question, _) =>
+            {
+                if (!isFirst)
+                    return [];
+                isFirst = false;
+                _time.Advance(TimeSpan.FromSeconds(2));
+                return [DnsPackets.Answer(question, IPAddress.Parse("192.0.2.1"))];
+            }
+        );
+
+        Assert.Equal(["192.0.2.1"], await QueryAsync(new UpstreamQueryForwarder(() => [slow.EndPoint], _time)));
+    }
+
+    [Fact]
     public async Task A_failing_server_is_no_longer_queried_when_another_one_answers()
     {
         await using var failing = new FakeUpstream(
