@@ -35,6 +35,9 @@ public sealed record MeshNode(NodeId Id, string Name, string Address, string Ran
     /// <summary>Its own end of the mesh does not work, so no client is sent to its containers.</summary>
     public bool IsUnreachable { get; init; }
 
+    /// <summary>The names of the nodes whose packets do not reach it, even if they receive its own. Null: none.</summary>
+    public IReadOnlyList<string>? SilentPeers { get; init; }
+
     /// <summary>It gets no assignments, so its routes may be out of date.</summary>
     public bool IsDown { get; init; }
 }

@@ -249,6 +249,21 @@ public sealed class ConditionTests
     }
 
     [Fact]
+    public async Task A_link_that_only_one_node_finds_broken_is_avoided_by_both()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync("shop", Web);
+
+        cluster["two"].Kernel.PathLimits["three"] = 0;
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(45));
+        Assert.Equal([3, 2, 2], cluster.Nodes.Select(node => node.GetBackends(8080).Count));
+
+        cluster["two"].Kernel.PathLimits.Clear();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
+        Assert.Equal([3, 3, 3], cluster.Nodes.Select(node => node.GetBackends(8080).Count));
+    }
+
+    [Fact]
     public async Task The_conditions_of_managers_say_when_they_began()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);

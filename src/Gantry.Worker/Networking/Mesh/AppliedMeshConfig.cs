@@ -21,7 +21,9 @@ internal sealed record AppliedMeshConfig(MeshConfig Plan, string Interface)
     /// <summary>Leaves out the backends on silent and broken nodes, unless there are no others: the link may be back already.</summary>
     public IReadOnlyList<T> PreferResponding<T>(IReadOnlyList<T> backends, Func<T, IPAddress> getAddress) =>
         Avoid(
-            Plan.Others.Where(node => node.IsUnreachable || SilentPeers.Concat(SuspectedPeers).Contains(node.Name)),
+            Plan.Others.Where(node =>
+                node.IsUnreachable || SilentPeers.Concat(SuspectedPeers).Concat(Plan.UnreachedPeers).Contains(node.Name)
+            ),
             backends,
             getAddress
         );

@@ -26,6 +26,9 @@ internal sealed partial record MeshConfig(
     /// <summary>The cluster's limit for packets inside the tunnel, in bytes.</summary>
     public int MaxMtu { get; init; } = MeshMtuLimits.Max;
 
+    /// <summary>The names of the nodes that report that no packet of this one arrives.</summary>
+    public IReadOnlyList<string> UnreachedPeers { get; init; } = [];
+
     /// <summary>The node's own address in the mesh.</summary>
     public IPAddress Address => NodeSubnetCalculator.GetNodeAddress(Own);
 
@@ -45,6 +48,7 @@ internal sealed partial record MeshConfig(
             ? new MeshConfig(IPNetwork.Parse(own.Range), own.Blocks, mesh.IsEncrypted, others)
             {
                 MaxMtu = mesh.MaxMtu > 0 ? mesh.MaxMtu : MeshMtuLimits.Max,
+                UnreachedPeers = [.. others.Where(n => n.SilentPeers?.Contains(own.Name) is true).Select(n => n.Name)],
             }
             : null;
 
