@@ -44,7 +44,7 @@ internal static class CloneRules
     }
 
     public static string Describe(Node node, WorkerHello hello) =>
-        $"Two machines use the key of node {node.Name}: {node.Address} is connected, so {hello.Address} was rejected. One data directory is a copy of the other. Run 'gantry worker uninstall' on the copy, and join it with its own token (gantry node token create). To use the copy instead, switch the other machine off, and run 'gantry node update {node.Name} --forget-clones'.";
+        $"Two machines use the key of node {node.Name}: {node.Address} is connected, so {GetOtherAddresses(node, hello).FirstOrDefault("another machine with that address")} was rejected. One data directory is a copy of the other. Run 'gantry worker uninstall' on the copy, and join it with its own token (gantry node token create). To use the copy instead, switch the other machine off, and run 'gantry node update {node.Name} --forget-clones'.";
 
     // The clone has the volumes too. Their old generation keeps tasks from using them, should it ever take the node's place.
     private static void RenewGenerations(Transaction tx, NodeId node)

@@ -32,5 +32,6 @@ internal sealed record WorkerIdentity(NodeId Id, string Name, string Address)
     /// <param name="before">The addresses that its interfaces had; empty if they are unknown.</param>
     /// <param name="now">Those that they have now.</param>
     public bool HasMoved(string advertised, IReadOnlyList<string> before, IReadOnlyList<string> now) =>
-        advertised != GetCurrentAddress() || (before.Count > 0 && !before.Intersect(now).Any());
+        advertised != GetCurrentAddress()
+        || (before.Contains(advertised) ? !now.Contains(advertised) : before.Count > 0 && !before.Intersect(now).Any());
 }
