@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using Gantry.Backup;
+using Gantry.Host.Files;
 using Gantry.Host.Restic;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
@@ -146,6 +147,9 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
             ),
             StoreUnavailableException { Reason: StoreFailureReason.Full } => ApiProblemFactory.CreateStoreFull(
                 failure.Message
+            ),
+            IOException write when write.IsDiskFull() => ApiProblemFactory.CreateStoreFull(
+                "The disk of the manager has no free space or inodes. Free some, then retry. A restart is not needed."
             ),
             StoreUnavailableException => ApiProblemFactory.CreateStoreUnavailable(failure.Message),
             TransactionTooLargeException => ApiProblemFactory.CreateTooLarge(failure.Message),

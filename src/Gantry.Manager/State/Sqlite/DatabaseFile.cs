@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Gantry.Host.Files;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
@@ -32,7 +33,7 @@ internal sealed class DatabaseFile : IDisposable
 
     public long LogBytes => new FileInfo(LogPath) is { Exists: true } log ? log.Length : 0;
 
-    /// <exception cref="StoreOpenException">Another process has locked the file.</exception>
+    /// <exception cref="StoreOpenException">Another process has locked the file, or its folder cannot be written.</exception>
     public static DatabaseFile Acquire(string path)
     {
         if (System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(path)) is { } folder)
@@ -50,6 +51,10 @@ internal sealed class DatabaseFile : IDisposable
         try
         {
             return new DatabaseFile(path, new FileStream(lockPath, options), makesLock);
+        }
+        catch (IOException ex) when (!ex.IsLocked())
+        {
+            throw new StoreOpenException($"Cannot write to the folder of the database '{path}': {ex.Message}", ex);
         }
         catch (IOException ex)
         {
