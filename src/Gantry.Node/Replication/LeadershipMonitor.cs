@@ -19,6 +19,9 @@ internal sealed class LeadershipMonitor : IAsyncDisposable
     /// <summary>Completes, with the reason, when the term has ended or cannot be confirmed.</summary>
     public Task<string> Lost { get; }
 
+    /// <summary>While false, a manager that challenges this leader takes over.</summary>
+    public bool AnswersChallenges { get; set; } = true;
+
     /// <summary>Waits for a read that begins after this call. One read serves all callers that wait for it.</summary>
     public async Task<bool> ConfirmAsync()
     {
@@ -56,7 +59,7 @@ internal sealed class LeadershipMonitor : IAsyncDisposable
                 if (state.Term != term)
                     return $"{state.Leader?.Address} has taken over";
                 read.SetResult();
-                if (state.Challenge != 0)
+                if (state.Challenge != 0 && AnswersChallenges)
                     await etcd.Election.AnswerChallengeAsync(term, ct).WaitAsync(timeout, time, ct);
             }
         }

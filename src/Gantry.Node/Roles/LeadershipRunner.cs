@@ -14,8 +14,11 @@ namespace Gantry.Nodes.Roles;
 /// <summary>Stands for election, leads the terms that it wins, and hands over before it stops.</summary>
 internal sealed partial class LeadershipRunner(NodeContext node, ManagerHost host, ManagerReplica replica)
 {
+    private static readonly TimeSpan HandOverInterval = TimeSpan.FromMinutes(10);
+
     private readonly IManagerEtcd _etcd = replica.Etcd;
     private readonly ILogger _log = node.Logs.CreateLogger<LeadershipRunner>();
+    private long? _handedOverAt;
 
     /// <summary>Returns when the store has moved back to SQLite.</summary>
     public async Task RunAsync(CancellationToken ct)
@@ -97,8 +100,13 @@ internal sealed partial class LeadershipRunner(NodeContext node, ManagerHost hos
 
         var lost = Task.WhenAny(monitor.Lost, store.Lost);
         while (!lost.IsCompleted && !ct.IsCancellationRequested && !ShouldResign(store.Current, health, number))
+        {
+            monitor.AnswersChallenges = !health.IsLeaderUnreachable(store.Current);
             await Task.WhenAny(lost, Task.Delay(_etcd.ElectionTimeout / 5, node.Time, ct));
-        if (lost.IsCompleted)
+        }
+
+        // A full disk may also have stopped etcd, without which there is no handover.
+        if (lost.IsCompleted || (!ct.IsCancellationRequested && !await monitor.ConfirmAsync()))
         {
             replica.Tracker.EndLeading();
             LogDeposed(await await lost);
@@ -121,11 +129,22 @@ internal sealed partial class LeadershipRunner(NodeContext node, ManagerHost hos
         ShouldReturnToSqlite(state)
         || (
             health.ListSuccessors(state) is [var successor, ..]
-            && (successor.SuccessorOfTerm == term || state.FindMember(replica.NodeId)?.Phase == ManagerPhase.Leaving)
+            && (
+                successor.SuccessorOfTerm == term
+                || state.FindMember(replica.NodeId)?.Phase == ManagerPhase.Leaving
+                || ShouldMakeWay(health, successor)
+            )
         );
+
+    // A successor that cannot lead must not be tried again in each term.
+    private bool ShouldMakeWay(ManagerHealthTracker health, ManagerMember successor) =>
+        !(_handedOverAt is { } last && node.Time.GetElapsedTime(last) < HandOverInterval)
+        && health.IsDiskFull(replica.NodeId)
+        && health.FindDiskShare(successor.NodeId) < 1;
 
     private async Task HandOverAsync(long term, ElectedLeader successor, ulong etcdMember)
     {
+        _handedOverAt = node.Time.GetTimestamp();
         LogHandingOver(successor.Address);
         using var timeout = new CancellationTokenSource(6 * _etcd.ElectionTimeout, node.Time);
         await _etcd.Election.TryBeginNextTermAsync(term, successor, timeout.Token);

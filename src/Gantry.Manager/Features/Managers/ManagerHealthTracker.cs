@@ -18,6 +18,9 @@ internal sealed class ManagerHealthTracker(
 {
     private const int SilentElectionTimeouts = 4;
 
+    /// <summary>Also limits how often managers that cannot reach each other's API take turns as the leader.</summary>
+    private const int UnreachableSilences = 5;
+
     /// <summary>About ten election timeouts.</summary>
     private const int MaxPingsWithoutProgress = 30;
 
@@ -66,6 +69,17 @@ internal sealed class ManagerHealthTracker(
     public double? FindDiskShare(NodeId node) =>
         node == server.NodeId() ? local.GetDiskShare() : FindPing(node)?.DiskShare;
 
+    /// <summary>Whether the disk of the manager's data directory has no blocks or inodes left.</summary>
+    public bool IsDiskFull(NodeId node) => FindDiskShare(node) >= 1;
+
+    /// <summary>Whether no follower and no worker has reached this leader for a while, as when a firewall closes its API.</summary>
+    public bool IsLeaderUnreachable(Snapshot state) =>
+        time.GetElapsedTime(_pings.Select(last => last.Value.At).Append(_startedAt).Max())
+            > UnreachableSilences * MaxSilence
+        && !state.Nodes.Any(node =>
+            node.Id != server.NodeId() && node.State is NodeState.Ready or NodeState.EngineDown
+        );
+
     /// <returns>When its problem was first seen in this term, or when it fell silent; null if it is healthy.</returns>
     public DateTimeOffset? FindUnhealthySince(NodeId node) =>
         _problemSince.TryGetValue(node, out var since) ? since
@@ -95,13 +109,14 @@ internal sealed class ManagerHealthTracker(
             await Task.Delay(MaxSilence / 100, time, ct);
     }
 
-    /// <summary>Returns the followers that can take over, the one that a user has chosen first.</summary>
+    /// <summary>Returns the followers that can take over, the one that a user has chosen first, and those with a full disk last.</summary>
     public List<ManagerMember> ListSuccessors(Snapshot state) =>
         [
             .. state
                 .GetMembers()
                 .Where(m => m.Phase == ManagerPhase.Active && m.NodeId != server.NodeId() && IsReachable(m.NodeId))
-                .OrderByDescending(m => m.SuccessorOfTerm == local.Term),
+                .OrderByDescending(m => m.SuccessorOfTerm == local.Term)
+                .ThenBy(m => IsDiskFull(m.NodeId)),
         ];
 
     public List<ManagerItem> ListManagers(Snapshot state) =>

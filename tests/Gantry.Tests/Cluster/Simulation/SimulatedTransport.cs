@@ -23,6 +23,7 @@ internal sealed class SimulatedTransport(SimulatedSwitch network, string address
 
     private readonly ConcurrentDictionary<int, Listener> _listeners = [];
     private readonly ConcurrentQueue<SimulatedSocket> _sockets = [];
+    private volatile string[] _refused = [];
 
     public string Address => address;
 
@@ -54,13 +55,25 @@ internal sealed class SimulatedTransport(SimulatedSwitch network, string address
             socket.Kill();
     }
 
+    /// <summary>Closes all sockets, and accepts no more from these addresses. etcd and the mesh are not affected.</summary>
+    public void Refuse(params string[] clients)
+    {
+        _refused = clients;
+        foreach (var socket in _sockets)
+            socket.Kill();
+    }
+
     public async ValueTask<Stream> ConnectAsync(DnsEndPoint target, CancellationToken ct)
     {
         if (!IsKilled && !network.CanReach(address, target.Host))
             await Task.Delay(UnreachableAfter, time, ct);
         if (!network.CanReach(address, target.Host) || !network.Transports.TryGetValue(target.Host, out var server))
             throw new SocketException((int)SocketError.HostUnreachable);
-        if (!CanReach(server) || !server._listeners.TryGetValue(target.Port, out var listener))
+        if (
+            !CanReach(server)
+            || server._refused.Contains(address)
+            || !server._listeners.TryGetValue(target.Port, out var listener)
+        )
             throw new SocketException((int)SocketError.ConnectionRefused);
 
         var socket = new SimulatedSocket(network, address, target.Host);

@@ -190,9 +190,10 @@ internal sealed class TestNode : IAsyncDisposable
     }
 
     /// <summary>Restarts Gantry with its data directory on a disk that can fill up. The engine reports the same disk. It needs root.</summary>
-    public async Task<Ext4Disk> MoveToSmallDiskAsync()
+    /// <inheritdoc cref="Ext4Disk.MountAsync" path="/param[@name='reservedPercent']"/>
+    public async Task<Ext4Disk> MoveToSmallDiskAsync(int reservedPercent = 0)
     {
-        _smallDisk = await Ext4Disk.MountAsync(mebibytes: 64);
+        _smallDisk = await Ext4Disk.MountAsync(mebibytes: 64, reservedPercent);
         Kill();
         Settings = Settings with { DataDirectory = $"{_smallDisk.Folder}/data" };
         Engine.Info = Engine.Info with { DockerRootDir = _smallDisk.Folder };
