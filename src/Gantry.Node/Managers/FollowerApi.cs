@@ -117,7 +117,7 @@ internal sealed class FollowerApi : IAsyncDisposable
         var (request, isLocalAdmin) = (http.Request, RequestAuthenticator.IsLocalAdministrator(http));
         if (isLocalAdmin && HttpMethods.IsPost(request.Method) && request.Path == ClusterApi.Recover.Path)
         {
-            await _recovery.ServeAsync(http);
+            await _recovery.ServeAsync(http, _replica.Etcd);
             return true;
         }
 

@@ -5,6 +5,7 @@ using Gantry.Host.Files;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.State;
+using Gantry.Manager.State.Etcd;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
 using Gantry.Nodes.Replication;
@@ -25,13 +26,22 @@ internal sealed class QuorumRecovery(NodeContext node, ManagerHost host, KeyRepl
     /// <summary>Completes when a user asks for the recovery. The caller stops etcd, and calls <see cref="RunAsync"/>.</summary>
     public Task Requested => _requested.Task;
 
-    public async Task ServeAsync(HttpContext http)
+    public async Task ServeAsync(HttpContext http, IManagerEtcd etcd)
     {
         if (node.Settings.Etcd is not null)
         {
             await RefuseAsync(
                 http,
                 "The state is in an etcd that you run, so this manager has no copy to recover from. Repair etcd, or restore a backup."
+            );
+            return;
+        }
+
+        if (await HasQuorumAsync(etcd, http.RequestAborted))
+        {
+            await RefuseAsync(
+                http,
+                "A majority of the managers is still connected, so a recovery would make a second cluster. Check that this manager can reach the API port of the others, and read their logs."
             );
             return;
         }
@@ -77,6 +87,19 @@ internal sealed class QuorumRecovery(NodeContext node, ManagerHost host, KeyRepl
         finally
         {
             scratch.Delete(recursive: true);
+        }
+    }
+
+    private async Task<bool> HasQuorumAsync(IManagerEtcd etcd, CancellationToken ct)
+    {
+        try
+        {
+            await etcd.Election.ReadAsync(ct).WaitAsync(4 * etcd.ElectionTimeout, node.Time, ct);
+            return true;
+        }
+        catch (Exception ex) when (ex is EtcdRequestException or TimeoutException)
+        {
+            return false;
         }
     }
 

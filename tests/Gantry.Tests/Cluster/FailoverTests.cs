@@ -100,6 +100,32 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    public async Task A_leader_whose_API_no_node_reaches_is_replaced()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
+        await cluster.DeployAsync("shop", Shop);
+        var before = cluster.ListContainerIds();
+
+        cluster.Network.Transports[cluster["one"].Address].Refuse(cluster["two"].Address, cluster["three"].Address);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        await cluster.RunAsync("service scale shop_web=4", on: cluster["two"]);
+        Assert.Empty(before.Except(cluster.ListContainerIds()));
+    }
+
+    [Fact]
+    public async Task A_manager_that_is_part_of_a_quorum_does_not_recover_the_cluster()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
+        cluster.Network.Transports[cluster["one"].Address].Refuse(cluster["two"].Address);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(12));
+
+        var refused = await cluster.RunAsync("cluster recover --yes", ExitCode.Error, on: cluster["two"]);
+
+        Assert.Contains("still connected", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_last_manager_recovers_the_cluster_and_a_returning_one_becomes_a_worker()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
