@@ -3,6 +3,7 @@ using Gantry.Manager.State.Etcd;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
+using Gantry.Model.Threading;
 using Gantry.Nodes.Managers;
 using Gantry.Nodes.Replication;
 using Microsoft.Extensions.Logging;
@@ -12,6 +13,8 @@ namespace Gantry.Nodes.Roles;
 /// <summary>Runs one of several managers, until it is demoted, is the last one, or is asked to recover the cluster.</summary>
 internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHost host, EtcdStoreMarker marker)
 {
+    private static readonly Backoff DiskBackoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
+
     private readonly ILogger _log = node.Logs.CreateLogger<ReplicatedManagerRole>();
 
     public async Task RunAsync(CancellationToken ct)
@@ -55,7 +58,7 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
         }
 
         if (dismissedInEpoch is { } epoch)
-            Retire(wasRestored: epoch > marker.Epoch);
+            await RetireAsync(wasRestored: epoch > marker.Epoch, ct);
         else if (recovery.Requested.IsCompleted)
             await recovery.RunAsync(ct);
     }
@@ -117,9 +120,11 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
         await background.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private void Retire(bool wasRestored)
+    private async Task RetireAsync(bool wasRestored, CancellationToken ct)
     {
-        node.RoleFile.Write(NodeRole.Worker);
+        // A manager is often demoted because its disk is full or read-only. Its worker keeps running meanwhile.
+        for (var retries = 0; !TrySaveDemotion(); retries++)
+            await Task.Delay(DiskBackoff.GetDelay(retries), node.Time, ct);
 
         // The restored cluster may lack changes that this manager has.
         if (wasRestored && node.Settings.Etcd is null)
@@ -134,6 +139,26 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
 
         LogDemoted();
     }
+
+    private bool TrySaveDemotion()
+    {
+        try
+        {
+            node.RoleFile.Write(NodeRole.Worker);
+            return true;
+        }
+        catch (IOException ex)
+        {
+            LogDemotionNotSaved(ex.Message);
+            return false;
+        }
+    }
+
+    [LoggerMessage(
+        LogLevel.Error,
+        "This node was demoted, but keeps the files of a manager until it can write: {Reason}"
+    )]
+    private partial void LogDemotionNotSaved(string reason);
 
     [LoggerMessage(
         LogLevel.Warning,

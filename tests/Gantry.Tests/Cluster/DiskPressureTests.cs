@@ -1,4 +1,5 @@
 using Gantry.Cli.Output;
+using Gantry.Model.Api;
 using Gantry.Tests.Cluster.Simulation;
 using Gantry.Tests.Testing;
 using Gantry.Worker.Docker;
@@ -63,9 +64,7 @@ public sealed class DiskPressureTests
         var engine = cluster["one"].Engine;
         engine.Info = engine.Info with { DockerRootDir = null };
         await cluster["one"].RestartEngineAsync();
-        await cluster.JoinAsync(cluster.AddMachine());
-        await cluster.JoinAsync(cluster.AddMachine());
-        await cluster.RunAsync("node promote two three");
+        await AddManagersAsync(cluster);
         if (leader != "one")
             await cluster.RunAsync($"cluster transfer-leader {leader}");
 
@@ -73,6 +72,38 @@ public sealed class DiskPressureTests
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
 
         Assert.Equal(["disk_filling one DiskUsageHigh"], await cluster.ListConditionsAsync());
+    }
+
+    [Fact]
+    public async Task A_leader_with_a_full_disk_hands_over_even_if_it_can_still_write()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var disk = await cluster["one"].MoveToSmallDiskAsync(reservedPercent: 10);
+        await AddManagersAsync(cluster);
+
+        disk.Fill();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        var managers = (await cluster.GetAsync<ClusterStatus>("cluster status")).Managers;
+        Assert.NotEqual("one", managers.Single(manager => manager.Role == ManagerItem.Leader).Node);
+    }
+
+    [Fact]
+    public async Task A_manager_with_a_full_disk_survives_its_demotion()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var full = cluster["one"];
+        await full.MoveToSmallDiskAsync();
+        await AddManagersAsync(cluster);
+
+        full.FillDisk(affectsEngine: false);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        await cluster.RunAsync("node demote one", on: cluster["two"]);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        Assert.True(full.IsRunning);
+
+        full.FreeDisk();
+        await cluster.AdvanceUntilAsync(() => !Directory.Exists($"{full.Settings.DataDirectory}/keys"));
     }
 
     [Theory]
@@ -177,5 +208,12 @@ public sealed class DiskPressureTests
         node.Engine.Info = node.Engine.Info with { DockerRootDir = disk.Folder };
         await node.StartAsync();
         return cluster;
+    }
+
+    private static async Task AddManagersAsync(TestCluster cluster)
+    {
+        await cluster.JoinAsync(cluster.AddMachine());
+        await cluster.JoinAsync(cluster.AddMachine());
+        await cluster.RunAsync("node promote two three");
     }
 }
