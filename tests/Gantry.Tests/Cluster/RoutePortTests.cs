@@ -94,6 +94,49 @@ public sealed class RoutePortTests
     }
 
     [Fact]
+    public async Task A_drain_keeps_the_only_replica_in_service_also_after_a_rollback_and_a_cancelled_drain()
+    {
+        const string Web = "services: {web: {image: 'sim:healthy-after-10s'}}";
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Web);
+        await cluster.DeployAsync(
+            "shop",
+            "services: {web: {image: 'sim:exit-1-after-1s'}}",
+            exitCode: ExitCode.DeploymentFailed
+        );
+        await cluster.JoinAsync(cluster.AddMachine());
+        cluster.Stepped += () => Assert.Contains(cluster.RunningContainers(), container => container.IsHealthy);
+
+        await cluster.RunAsync("node drain one --detach");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(3));
+        await cluster.RunAsync("node uncordon one");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(3));
+        await cluster.RunAsync("node drain one");
+    }
+
+    [Fact]
+    public async Task A_sidecar_that_serves_the_port_runs_again_soon_after_its_volume_has_moved()
+    {
+        await using var cluster = await StartAsync();
+        await cluster.DeployAsync(
+            "shop",
+            """
+            services:
+              vpn: {image: 'sim:runs', ports: ['8080:80']}
+              app: {image: 'sim:runs', network_mode: 'service:vpn', volumes: ['data:/d']}
+            volumes: {data: {}}
+            """
+        );
+        await cluster.JoinAsync(cluster.AddMachine());
+        cluster["one"].Kernel.AreContainersListening = cluster["two"].Kernel.AreContainersListening = false;
+
+        await cluster.RunAsync("volume move shop_data --to two --detach");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+
+        Assert.Equal("two", Assert.Single(cluster.RunningContainers("shop_app")).Node.Name);
+    }
+
+    [Fact]
     public async Task A_published_port_leads_to_the_old_task_until_the_new_one_listens()
     {
         const string Published =

@@ -13,7 +13,7 @@ namespace Gantry.Manager.Orchestration.Reconcile.Moves;
 /// </summary>
 internal static class TaskDrainReconciler
 {
-    /// <summary>After a replacement of a misplaced task failed, the next one is tried after this time.</summary>
+    /// <summary>After a replacement has failed, no other is tried for this time.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(1);
 
     /// <returns>True when the slot has changed.</returns>
@@ -56,8 +56,10 @@ internal static class TaskDrainReconciler
     )
     {
         var successor = FindSuccessor(slot, task, leaving);
-        var hasFailed = slot.Tasks.Any(t => t.HasEnded && t.CreatedAt > task.CreatedAt);
-        var canWait = task.State == TaskState.Running && task.Revision == service.Revision && !hasFailed;
+        var canWait =
+            task.State == TaskState.Running
+            && task.Revision == service.Revision
+            && !slot.Tasks.Any(other => IsFailedReplacement(other, task, context.Now));
         if (canWait && successor is not null && IsOnItsWay(service, task, successor))
             return false;
         if (canWait && successor is null)
@@ -105,6 +107,13 @@ internal static class TaskDrainReconciler
         );
         return true;
     }
+
+    // The slot also has the tasks of a release that was rolled back, and of an earlier drain or move.
+    private static bool IsFailedReplacement(ServiceTask other, ServiceTask task, DateTimeOffset now) =>
+        other is { HasEnded: true, IsStopRequested: false }
+        && other.Revision == task.Revision
+        && other.CreatedAt > task.CreatedAt
+        && now - other.EndedAt < RetryDelay;
 
     private static string? GetNodeName(ReconcileContext context, ServiceTask task) =>
         task.NodeId is { } id ? context.Tx.State.Find(id)?.Name : null;
