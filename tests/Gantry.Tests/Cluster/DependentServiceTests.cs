@@ -59,10 +59,12 @@ public sealed class DependentServiceTests
     }
 
     [Theory]
-    [InlineData("service_started")]
-    [InlineData("service_healthy")]
+    [InlineData("service_started", 3)]
+    [InlineData("service_healthy", 3)]
+    [InlineData("service_healthy", 1)]
     public async Task A_forced_drain_ends_although_it_stops_the_database_that_the_other_tasks_depend_on(
-        string condition
+        string condition,
+        int replicas
     )
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 2);
@@ -72,7 +74,7 @@ public sealed class DependentServiceTests
             $$$"""
             services:
               db: {image: 'sim:runs', volumes: ['data:/d']}
-              web: {image: 'sim:pull-5s', depends_on: {db: {condition: {{{condition}}} }}, scale: 3}
+              web: {image: 'sim:pull-5s', depends_on: {db: {condition: {{{condition}}} }}, deploy: {replicas: {{{replicas}}}, update_config: {order: stop-first}} }
             volumes: {data: {}}
             """
         );
@@ -81,7 +83,10 @@ public sealed class DependentServiceTests
         await cluster.TryRunAsync("node drain two --force");
         await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
 
-        Assert.Equal(["one", "one", "one"], cluster.RunningContainers().Select(container => container.Node.Name));
+        Assert.Equal(
+            Enumerable.Repeat("one", replicas),
+            cluster.RunningContainers().Select(container => container.Node.Name)
+        );
     }
 
     [Fact]

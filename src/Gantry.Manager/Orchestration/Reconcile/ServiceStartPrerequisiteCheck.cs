@@ -73,9 +73,7 @@ internal static class ServiceStartPrerequisiteCheck
         && waiting.TrueForAll(t => t.Observed.IsUnschedulable)
         && state
             .GetTasks(service.Id)
-            .Any(t =>
-                t is { IsLive: true, NodeId: { } node } && state.Find(node)?.Availability == NodeAvailability.Drain
-            );
+            .Any(t => t.NodeId is { } node && state.Find(node)?.Availability == NodeAvailability.Drain);
 
     private static string? DescribeUnmetCondition(
         Snapshot state,
