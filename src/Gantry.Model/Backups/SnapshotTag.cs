@@ -7,6 +7,7 @@ public static class SnapshotTag
     public const string Service = "service";
     public const string Node = "node";
     public const string Image = "image";
+    public const string Hostname = "hostname";
     public const string Revision = "revision";
     public const string PerNode = "per-node";
 

@@ -20,6 +20,9 @@ public sealed record VolumeBackup(
     /// <summary>The image that wrote the data.</summary>
     public string? Image { get; init; }
 
+    /// <summary>The hostname that Gantry gave the replica that wrote the data. Null if it gave none.</summary>
+    public string? Hostname { get; init; }
+
     /// <summary>The revision of the service.</summary>
     public int Revision { get; init; }
 

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 
 namespace Gantry.Model.Volumes;
@@ -40,6 +41,10 @@ public sealed record Volume(string? Stack, VolumeSpec Spec, IReadOnlyList<NodeId
 
     /// <summary>Since when a user has had to decide about its data; null if nobody has to.</summary>
     public DateTimeOffset? InDoubtSince { get; init; }
+
+    /// <summary>The hostname of the only replica that has written to it, unless its file set one. Null if that is unknown.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Hostname { get; init; }
 
     public string Name => Spec.Name;
 

@@ -24,6 +24,26 @@ public sealed class StatefulServiceTests
     }
 
     [Fact]
+    public async Task The_hostname_follows_the_data_into_a_drill_a_renamed_service_and_a_restored_stack()
+    {
+        const string Policy = "{backup: {schedule: 'off', verify: {command: check}}}";
+        await using var shop = await Backups.Shop.StartAsync(Policy, nodes: 1);
+        var cluster = shop.Cluster;
+        await shop.BackUpAsync();
+
+        await shop.RunAsync("backup verify shop_db");
+        await shop.RunAsync("backup restore shop --as staging");
+        await cluster.DeployAsync("staging", Backups.Shop.Compose("{}"));
+        await cluster.DeployAsync(
+            "shop",
+            Backups.Shop.Compose("{}").Replace("  db:", "  queue:", StringComparison.Ordinal)
+        );
+
+        Assert.Equal(4, cluster.History.DistinctBy(container => container.Service).Count());
+        Assert.All(cluster.History, container => Assert.Equal("shop-db-1", container.Details.Config.Hostname));
+    }
+
+    [Fact]
     public async Task A_running_slot_keeps_the_hostname_that_the_engine_gave_it()
     {
         await using var cluster = await TestCluster.StartAsync();

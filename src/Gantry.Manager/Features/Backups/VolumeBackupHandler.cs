@@ -152,6 +152,10 @@ internal sealed class VolumeBackupHandler(
             Revision = plan.Service!.Revision,
             IsPerNode = sources.Exists(source => source.Folder != source.Volume),
             IsPinned = plan.Status.PinsBackups,
+            Hostname = sources
+                .SelectMany(source => source.GetOrigins(state))
+                .Select(volume => state.FindVolume(volume)?.Hostname)
+                .FirstOrDefault(name => name is not null),
             Lineages = state.GetLineages(sources.SelectMany(source => source.GetOrigins(state)), node),
         };
 

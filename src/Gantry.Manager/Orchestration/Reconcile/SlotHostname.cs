@@ -1,14 +1,17 @@
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
+using Gantry.Model.Backups;
 using Gantry.Model.Importing;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Orchestration.Reconcile;
 
 /// <summary>
 /// Keeps the hostname of a slot that has data of its own. RabbitMQ, for one, names its folder after the host, and starts
-/// empty under another name. Pure.
+/// empty under another name. The volume remembers the name too, for a service that is renamed or restored.
 /// </summary>
 internal static class SlotHostname
 {
@@ -32,11 +35,61 @@ internal static class SlotHostname
         var name = $"{service.Stack}-{service.Name}-{(object?)slot.Node?.Value.Shown ?? slot.Slot}"
             .Replace('_', '-')
             .Replace('.', '-');
-        return slot.Tasks.Select(task => task.Hostname ?? FindEngineHostname(state, task))
-            .LastOrDefault(known => known is not null)
+        return FindUsed(state, slot)
             ?? imported
+            ?? FindOwnVolumes(state, service, slot)
+                .Select(volume => volume.Hostname ?? FindRestored(state, volume))
+                .FirstOrDefault(known => known is not null)
             ?? name[Math.Max(0, name.Length - MaxLength)..].TrimStart('-');
     }
+
+    /// <summary>Saves the hostname of each slot in its volumes.</summary>
+    public static void Remember(Transaction tx, Service service, IEnumerable<SlotTasks> slots)
+    {
+        if (service.IsRemoved || !MayName(service))
+            return;
+        var state = tx.State;
+        foreach (var slot in slots.TakeWhile(_ => !tx.IsFull))
+        {
+            // Most rounds end here, without looking at other services.
+            var name = FindUsed(state, slot);
+            if (name is null || GetUses(state, service, slot).All(use => use.Volume.Hostname == name))
+                continue;
+            foreach (var volume in FindOwnVolumes(state, service, slot).Where(volume => volume.Hostname != name))
+                tx.Put(volume with { Hostname = name });
+        }
+    }
+
+    private static string? FindUsed(Snapshot state, SlotTasks slot) =>
+        slot
+            .Tasks.Select(task => task.Hostname ?? FindEngineHostname(state, task))
+            .LastOrDefault(known => known is not null);
+
+    private static IEnumerable<VolumeUse> GetUses(Snapshot state, Service service, SlotTasks slot) =>
+        state
+            .GetUses(service, service.Container, slot.Slot, slot.Node)
+            .Where(use => use.IsOwn || (!use.IsPerNode && service.Spec.Replicas <= 1));
+
+    // Two replicas must not get one name from a volume that they share.
+    private static IEnumerable<Volume> FindOwnVolumes(Snapshot state, Service service, SlotTasks slot) =>
+        GetUses(state, service, slot)
+            .Select(use => use.Volume)
+            .Where(volume =>
+                state.FindUses(volume.Name).TrueForAll(use => use.Service.Id == service.Id || !MayName(use.Service))
+            );
+
+    private static bool MayName(Service service) => StorageSharing.HasOwnData(service) && CanSet(service.Container);
+
+    private static string? FindRestored(Snapshot state, Volume volume) =>
+        state
+            .GetAll<NodeOperation>()
+            .Where(operation =>
+                operation.Restore is { IsInstalled: true, Path: null } restore && restore.Volumes.Contains(volume.Name)
+            )
+            .MaxBy(operation => operation.QueuedAt)
+            is { Restore: { } latest }
+            ? state.FindByName<VolumeBackup>(latest.Backup)?.Hostname
+            : null;
 
     private static string? FindImported(Snapshot state, Service service, SlotTasks slot) =>
         state

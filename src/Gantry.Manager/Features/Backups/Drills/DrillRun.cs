@@ -52,7 +52,7 @@ internal sealed class DrillRun(
         if (policy is null)
             return;
 
-        var task = await StartAsync(DrillSpecBuilder.Build(service, policy, name, node.Id, scratch), ct);
+        var task = await StartAsync(DrillSpecBuilder.Build(service, backup, policy, name, node.Id, scratch), ct);
 
         // Standard output is dropped: it may be data, which must not end up in an event.
         if (

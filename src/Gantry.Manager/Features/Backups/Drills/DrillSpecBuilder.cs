@@ -15,6 +15,7 @@ internal static class DrillSpecBuilder
     /// <param name="scratch">The volume that has the data of each snapshot.</param>
     public static ServiceSpec Build(
         Service service,
+        VolumeBackup backup,
         DrillPolicy policy,
         string name,
         NodeId node,
@@ -35,7 +36,7 @@ internal static class DrillSpecBuilder
             User = from.User,
             GroupAdd = from.GroupAdd,
             WorkingDir = from.WorkingDir,
-            Hostname = from.Hostname,
+            Hostname = from.Hostname ?? backup.Hostname,
             Init = from.Init,
             Tty = from.Tty,
             StdinOpen = from.StdinOpen,

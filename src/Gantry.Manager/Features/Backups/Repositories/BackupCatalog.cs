@@ -42,6 +42,7 @@ internal sealed class BackupCatalog(
             .. backup.Image is null
                 ? []
                 : (string[])[$"--tag={SnapshotTag.Image}={backup.Image},{SnapshotTag.Revision}={backup.Revision}"],
+            .. backup.Hostname is null ? (string[])[] : [$"--tag={SnapshotTag.Hostname}={backup.Hostname}"],
             .. backup.IsOfStackMoment ? [$"--tag={SnapshotTag.StackMoment}=true"] : (string[])[],
         ];
 
@@ -312,6 +313,7 @@ internal sealed class BackupCatalog(
         {
             Image = parts[0].FindTag(SnapshotTag.Image),
             Revision = int.TryParse(parts[0].FindTag(SnapshotTag.Revision), out var revision) ? revision : 0,
+            Hostname = parts[0].FindTag(SnapshotTag.Hostname),
             Lineages = SnapshotTag.ParseLineages(parts[0].FindTag(SnapshotTag.Lineages)),
             IsPerNode = parts[0].FindTag(SnapshotTag.PerNode) is not null,
             IsOfStackMoment = parts[0].FindTag(SnapshotTag.StackMoment) is not null,

@@ -71,7 +71,10 @@ internal static class ServiceReconciler
         RolloutReconciler.Apply(context, service, slots, canStart);
 
         if (!context.IsPlan)
+        {
             FrequentRestartTracker.Apply(context, service);
+            SlotHostname.Remember(context.Tx, service, slots);
+        }
 
         // A plan shows no history.
         if (!context.IsPlan || service.IsRemoved)
