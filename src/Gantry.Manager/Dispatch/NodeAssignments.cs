@@ -42,6 +42,7 @@ internal sealed record NodeAssignments(
             .Where(t => t.State >= TaskState.Assigned && !t.Observed.IsContainerGone)
             .ToList();
         var assigned = tasks
+            .Where(task => !VolumeFillOrder.MustWait(state, task))
             .Select(task => CreateTask(state, task))
             .OfType<AssignedTask>()
             .ToDictionary(task => task.Id);

@@ -1,4 +1,3 @@
-using Gantry.Manager.Orchestration.Reconcile.Releases;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;

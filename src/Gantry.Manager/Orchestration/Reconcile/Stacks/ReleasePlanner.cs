@@ -1,4 +1,3 @@
-using Gantry.Manager.Orchestration.Reconcile.Releases;
 using Gantry.Manager.Orchestration.Reconcile.Restarts;
 using Gantry.Manager.Orchestration.Reconcile.Rollouts;
 using Gantry.Manager.State;

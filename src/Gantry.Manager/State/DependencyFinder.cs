@@ -1,6 +1,6 @@
 using Gantry.Model.Services;
 
-namespace Gantry.Manager.Orchestration.Reconcile.Releases;
+namespace Gantry.Manager.State;
 
 /// <summary>Follows <c>depends_on</c>. Pure.</summary>
 internal static class DependencyFinder
