@@ -96,7 +96,10 @@ public sealed record AssignedTask(
     /// <summary>The main port of its service, for <see cref="ObservedTaskStatus.IsPortClosed"/>; null without one.</summary>
     public int? RoutePort { get; init; }
 
-    /// <summary>Whether another service uses its network, and may be what listens on <see cref="RoutePort"/>.</summary>
+    /// <summary>
+    /// Whether another service uses its network, and may be what listens on <see cref="RoutePort"/>. False once the data of that
+    /// service is on another node.
+    /// </summary>
     public bool HasNetworkSidecar { get; init; }
 
     /// <summary>Whether its service has one replica and a virtual address. The container then resolves that name to itself.</summary>

@@ -4,8 +4,8 @@ using Gantry.Model.Volumes;
 namespace Gantry.Compose.Mapping;
 
 /// <summary>
-/// Keeps services that mount the same tmpfs volume together, as for a socket, because each node has its own. It is only a
-/// preference, which gives way to data and constraints. A service with affinities in its file is left as it is.
+/// Keeps services that mount the same tmpfs volume together, as for a socket, because each node has its own. The scheduler
+/// puts this affinity before all other preferences. A service with affinities in its file is left as it is.
 /// </summary>
 internal static class TmpfsAffinityMapper
 {

@@ -99,7 +99,7 @@ internal sealed record NodeAssignments(
             AwaitsStartApproval = AwaitsStartApproval(state, task, service),
             StartTimeout = FindStartTimeout(task, service),
             RoutePort = service?.FileSpec.FindMainPort(),
-            HasNetworkSidecar = HasNetworkSidecar(state, service),
+            HasNetworkSidecar = HasNetworkSidecar(state, service, task),
             IsOnlyReplica = IsOnlyReplica(service),
             KeepsAnonymousVolumes = task.Run is null,
             NeedsExclusiveStorage = service is not null && StorageSharing.NeedsHandover(service),
@@ -389,7 +389,8 @@ internal sealed record NodeAssignments(
             .SequenceEqual(task.Container.Mounts.Select(m => (m.Tree, m.Delivery?.Number)))
         || reported.Image != task.Image
         || reported.StopAfter != task.StopAfter
-        || (reported.StartTimeout, reported.RoutePort) != (task.StartTimeout, task.RoutePort)
+        || (reported.StartTimeout, reported.RoutePort, reported.HasNetworkSidecar)
+            != (task.StartTimeout, task.RoutePort, task.HasNetworkSidecar)
         || (reported.LocalRestartPolicy, reported.RestartVerdict) != (task.LocalRestartPolicy, task.RestartVerdict)
         || !RestartRules.AreEqual(reported.RestartRules, task.RestartRules)
         || reported.AwaitsStartApproval != task.AwaitsStartApproval
@@ -458,11 +459,12 @@ internal sealed record NodeAssignments(
             ? AssignedTask.FormatContainerName(host.Stack, host.Service, host.Slot, host.Id)
             : null;
 
-    private static bool HasNetworkSidecar(Snapshot state, Service? service) =>
+    private static bool HasNetworkSidecar(Snapshot state, Service? service, ServiceTask task) =>
         service?.FileSpec.FindMainPort() is not null
         && state
             .GetServices(service.Stack)
-            .Any(other => !other.IsRemoved && other.Spec.Container.Namespaces?.NetworkService == service.Name);
+            .Any(other => !other.IsRemoved && other.Spec.Container.Namespaces?.NetworkService == service.Name)
+        && !SidecarVolumes.IsAway(state, service, task);
 
     private static bool IsOnlyReplica(Service? service) =>
         service

@@ -14,6 +14,7 @@ internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider t
 
     private long? _closedSince;
     private int? _openedPort;
+    private bool _hadSidecar;
 
     /// <summary>When to check again: after a tenth of the wait so far. Null if the port was not closed.</summary>
     public TimeSpan? Interval =>
@@ -26,8 +27,9 @@ internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider t
     /// <returns>Whether the container runs, and has not listened yet.</returns>
     public bool CheckClosed(AssignedTask task, ObservedTaskContainer container)
     {
-        if (HasOtherMainPort(task))
+        if (HasOtherMainPort(task) || (_hadSidecar && !task.HasNetworkSidecar))
             _openedPort = null;
+        _hadSidecar = task.HasNetworkSidecar;
         var isUnknown = _openedPort is null && task.RoutePort is not null && container.Phase == ContainerPhase.Running;
         if (isUnknown && (IsLeftToSidecar(task) || context.IsListening(container.Pid, task.RoutePort)))
             _openedPort = task.RoutePort;

@@ -141,6 +141,74 @@ public sealed class DependentServiceTests
     }
 
     [Fact]
+    public async Task All_replicas_of_a_service_follow_the_one_whose_tmpfs_volume_they_share()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.RunAsync("node cordon one");
+        await cluster.DeployAsync(
+            "shop",
+            """
+            services:
+              app: {image: 'sim:runs', volumes: ['socket:/s', 'data:/d']}
+              proxy: {image: 'sim:runs', volumes: ['socket:/s'], scale: 2}
+            volumes: {socket: {driver_opts: {type: tmpfs, device: tmpfs}}, data: {}}
+            """
+        );
+        await cluster.RunAsync("node uncordon one");
+        var home = Assert.Single(cluster.RunningContainers().DistinctBy(container => container.Node)).Node;
+
+        home.PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+        await home.StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal([home, home, home], cluster.RunningContainers().Select(container => container.Node));
+
+        await cluster.RunAsync("volume move shop_data --to one");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+        Assert.Equal(["one", "one", "one"], cluster.RunningContainers().Select(container => container.Node.Name));
+    }
+
+    [Fact]
+    public async Task A_replica_that_does_not_fit_beside_the_other_user_of_its_tmpfs_volume_runs_elsewhere_and_stays()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.DeployAsync(
+            "shop",
+            """
+            services:
+              app: {image: 'sim:runs', volumes: ['scratch:/s']}
+              worker: {image: 'sim:runs', volumes: ['scratch:/s'], deploy: {replicas: 2, placement: {max_replicas_per_node: 1}}}
+            volumes: {scratch: {driver_opts: {type: tmpfs, device: tmpfs}}}
+            """
+        );
+
+        await cluster.RunAsync($"node cordon {cluster.RunningContainers("shop_app").Single().Node}");
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(2));
+
+        Assert.Equal([true, true, true], cluster.History.Select(container => container.IsRunning));
+    }
+
+    [Fact]
+    public async Task No_container_is_created_with_a_new_volume_before_that_of_its_dependency()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync(
+            "shop",
+            """
+            services:
+              app: {image: 'sim:pull-10s', volumes: ['code:/code']}
+              proxy: {image: 'sim:runs', volumes: ['code:/code:ro'], depends_on: [app]}
+            volumes: {code: {}}
+            """,
+            "--detach"
+        );
+
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        Assert.Empty(cluster["one"].Engine.ListContainers());
+        await cluster.AdvanceUntilAsync(() => cluster.RunningContainers().Count == 2);
+    }
+
+    [Fact]
     public async Task A_service_stays_with_the_data_of_its_sidecar_and_follows_it()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 2);

@@ -77,7 +77,7 @@ internal static class DrainPlanBuilder
             where task is { IsLive: true, Slot: > 0, HostTask: null } && !state.GetUses(task).Any()
             where
                 state.Find(task.ServiceId) is not { } service
-                || !VolumePlacementRules.FindSidecarHomes(state, service, task.Slot).Any()
+                || !SidecarVolumes.FindHomes(state, service, task.Slot).Any()
             group task by task.ServiceId into tasks
             let first = tasks.First()
             let reason = FindReason(state, first, now)

@@ -136,6 +136,7 @@ internal static class ReconcileRound
     private static bool MayWaitFor(Snapshot state, Service service, Service other) =>
         ExclusiveResourceHandover.IsNeededBy(state, service)
         || IsTiedByRelease(state, service, other)
+        || TmpfsPlacementRules.FindLeader(state, service)?.Id == other.Id
         || (
             service.FileSpec.Container.Mounts.Count + service.ImageVolumePaths.Count > 0
             && QuorumGroup.MayBePeers(service, other)

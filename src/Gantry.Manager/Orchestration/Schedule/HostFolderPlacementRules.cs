@@ -89,7 +89,7 @@ internal static class HostFolderPlacementRules
         ];
 
     private static PlacementRequest Restrict(PlacementRequest request, Snapshot state, HostFolder pin) =>
-        request.TieToData(state.Nodes, pin.Node, node =>
+        request.TieToData(state.Nodes.Where(node => node.Id != pin.Node), node =>
             (
                 $"it needs the folder {HostFolderMessages.FormatLocation(state, pin)}",
                 $"copy the folder there and add the constraint node.name=={node.Name}, or list it in x-gantry.shared_folders"

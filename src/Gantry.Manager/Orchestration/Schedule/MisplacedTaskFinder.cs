@@ -11,7 +11,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 
 /// <summary>
 /// Finds running tasks that the placement rules of their service no longer allow on their node: the file was changed,
-/// or a label of the node, or the data of a sidecar has moved. Pure.
+/// or a label of the node, or the data of a sidecar has moved, or the service whose tmpfs volume it shares. Pure.
 /// </summary>
 internal static class MisplacedTaskFinder
 {
@@ -42,8 +42,10 @@ internal static class MisplacedTaskFinder
         }
 
         misplaced.UnionWith(
-            placed.Where(t => followsSidecars && IsAwayFromSidecars(state, service, t)).Select(t => t.Id)
+            placed.Where(t => followsSidecars && SidecarVolumes.IsAway(state, service, t)).Select(t => t.Id)
         );
+
+        misplaced.UnionWith(TmpfsPlacementRules.FindSeparated(state, service, placed, now).Select(t => t.Id));
 
         // Affinities hold when a task is placed: it does not follow a neighbour that moves later, only a changed file.
         if (service.AffinityChangedAt is { } changed)
@@ -65,13 +67,9 @@ internal static class MisplacedTaskFinder
 
     // Its own data comes first.
     private static bool FollowsSidecars(Snapshot state, Service service) =>
-        VolumePlacementRules.FindSidecarsWithVolumes(state, service).Any()
+        SidecarVolumes.FindSidecars(state, service).Any()
         && !state.GetUses(service).Any()
         && HostFolderRules.FindPin(state, service) is null;
-
-    private static bool IsAwayFromSidecars(Snapshot state, Service service, ServiceTask task) =>
-        VolumePlacementRules.FindSidecarHomes(state, service, task.Slot).FirstOrDefault().Home is { } home
-        && home.Id != task.NodeId;
 
     private static bool ViolatesAffinity(Snapshot state, ServiceTask task, DateTimeOffset now) =>
         PendingTaskScheduler

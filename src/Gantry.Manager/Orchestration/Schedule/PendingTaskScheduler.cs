@@ -103,8 +103,9 @@ internal sealed class PendingTaskScheduler
             new AffinityIndex(state, now),
             now
         );
+        request = VolumePlacementRules.Apply(request, state, service, revision.Container, task.Slot);
         return new TaskPlacer(SchedulerNodeBuilder.Build(state)).RankNodes(
-            VolumePlacementRules.Apply(request, state, service, revision.Container, task.Slot),
+            TmpfsPlacementRules.Apply(request, state, service),
             slot
         );
     }
@@ -257,7 +258,8 @@ internal sealed class PendingTaskScheduler
             // room for more.
             var isOneByOne =
                 VolumePlacementRules.HasPerSlotRules(service, revision.Container)
-                || VolumePlacementRules.FindSidecarsWithVolumes(_state, service).Any();
+                || SidecarVolumes.FindSidecars(_state, service).Any()
+                || TmpfsPlacementRules.FindLeader(_state, service) is not null;
             for (var placed = 0; placed < alike.Count && !_tx.IsFull; )
             {
                 var fitting = alike.GetRange(placed, isOneByOne ? 1 : Math.Min(_tx.Room, alike.Count - placed));
@@ -311,9 +313,18 @@ internal sealed class PendingTaskScheduler
         _placer ??= new TaskPlacer(SchedulerNodeBuilder.Build(_state));
         var request = CreateRequest(_state, service, container, tasks, waiting, _affinities, _now);
 
-        // A service follows one with the same host folder, which may have been placed in this round.
-        var state = HostPaths.GetMounted(service.Spec).Any() ? _tx.State : _state;
-        var result = _placer.Place(VolumePlacementRules.Apply(request, state, service, container, waiting[0].Slot));
+        // A service follows one with the same host folder or tmpfs volume, which may have been placed in this round.
+        var state =
+            HostPaths.GetMounted(service.Spec).Any() || TmpfsPlacementRules.FindLeader(_state, service) is not null
+                ? _tx.State
+                : _state;
+        request = VolumePlacementRules.Apply(request, state, service, container, waiting[0].Slot);
+        var tied = TmpfsPlacementRules.Apply(request, state, service);
+        var result = _placer.Place(tied);
+
+        // The volume may be only for temporary files, so a task that does not fit there runs elsewhere.
+        if (!ReferenceEquals(tied, request) && result.Decisions is [PlacementDecision.Unschedulable])
+            result = _placer.Place(request);
         for (var i = 0; i < waiting.Count; i++)
             Record(waiting[i], result.Decisions[i]);
         if (result.RoundRobinCursor == service.RoundRobinCursor)

@@ -93,16 +93,12 @@ internal sealed record PlacementRequest(
         };
     }
 
-    /// <summary>Rules out all nodes but the one that has the data.</summary>
-    /// <param name="describe">Returns why another node is ruled out, and what would help.</param>
-    public PlacementRequest TieToData(
-        IEnumerable<Node> nodes,
-        NodeId home,
-        Func<Node, (string Reason, string Change)> describe
-    )
+    /// <summary>Rules out the nodes that lack the data.</summary>
+    /// <param name="describe">Returns why such a node is ruled out, and what would help.</param>
+    public PlacementRequest TieToData(IEnumerable<Node> others, Func<Node, (string Reason, string Change)> describe)
     {
         var refusals = VolumeRefusals.ToDictionary();
-        foreach (var node in nodes.Where(node => node.Id != home))
+        foreach (var node in others)
             refusals[node.Id] = describe(node);
         return this with { VolumeRefusals = refusals, IsTiedToData = true };
     }

@@ -22,28 +22,6 @@ internal static class VolumePlacementRules
             .GetVolumes(container)
             .Any(name => VolumeNameTemplate.IsTemplate(name) || VolumeUse.NeedsVolumePerNode(service.Spec));
 
-    /// <summary>Returns the services that share the network of this one, slot by slot, and have volumes.</summary>
-    public static IEnumerable<Service> FindSidecarsWithVolumes(Snapshot state, Service host) =>
-        state
-            .GetServices(host.Stack)
-            .Where(sidecar =>
-                sidecar is { IsRemoved: false, OneOffOf: null, Spec.Mode: ServiceMode.Replicated }
-                && sidecar.Spec.Container.SidecarOf == host.Name
-                && sidecar.GetVolumes(sidecar.Spec.Container).Any()
-            );
-
-    /// <summary>
-    /// Returns the volumes of the sidecars of a slot, each with the node that has its data. While that node takes no tasks, the
-    /// service runs elsewhere without its sidecar.
-    /// </summary>
-    public static IEnumerable<(Volume Volume, Node Home)> FindSidecarHomes(Snapshot state, Service host, int slot) =>
-        from sidecar in FindSidecarsWithVolumes(state, host)
-        where slot <= sidecar.Spec.Replicas
-        from use in state.GetUses(sidecar, sidecar.Spec.Container, slot, node: null)
-        let node = use.FindHome(node: null) is { } home ? state.Find(home.Node) : null
-        where node is { TakesTasks: true }
-        select (use.Volume, node);
-
     /// <summary>Adds the rules of one slot to a request, for its volumes, its host folders, and the volumes of its sidecars.</summary>
     public static PlacementRequest Apply(
         PlacementRequest request,
@@ -58,9 +36,11 @@ internal static class VolumePlacementRules
             state,
             service
         );
-        return request.IsTiedToData || FindSidecarHomes(state, service, slot).ToList() is not [var (volume, home), ..]
+        return
+            request.IsTiedToData
+            || SidecarVolumes.FindHomes(state, service, slot).ToList() is not [var (volume, home), ..]
             ? request
-            : request.TieToData(state.Nodes, home.Id, node =>
+            : request.TieToData(state.Nodes.Where(node => node.Id != home.Id), node =>
                 VolumeFilter.DescribeRejection(volume.Name, [home], node)
             );
     }
