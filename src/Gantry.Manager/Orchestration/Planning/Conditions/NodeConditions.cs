@@ -91,7 +91,9 @@ internal static class NodeConditions
                     ? ConditionReason.RulesFailed
                     : ConditionReason.MeshDown,
                 problem,
-                "Run 'gantry doctor' on the node. To see its connections: gantry network mesh"
+                state.Settings.IsRestoring
+                    ? "Nodes learn the new key of a restored manager only after 'gantry cluster confirm-restore'."
+                    : "Run 'gantry doctor' on the node. To see its connections: gantry network mesh"
             ) with
             {
                 Since = node.IsolatedSince,
