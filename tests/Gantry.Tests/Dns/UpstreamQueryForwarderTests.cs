@@ -105,7 +105,9 @@ public sealed class UpstreamQueryForwarderTests
             }
         );
 
-        Assert.Equal(["192.0.2.1"], await QueryAsync(new UpstreamQueryForwarder(() => [slow.EndPoint], _time)));
+        var query = QueryAsync(new UpstreamQueryForwarder(() => [slow.EndPoint], _time));
+
+        Assert.Equal(["192.0.2.1"], await query.WaitAsync(TimeSpan.FromMinutes(1), TimeProvider.System, Ct));
     }
 
     [Fact]
