@@ -42,20 +42,20 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
         using var running = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
 
         // An attempt stays open when the next one begins, because its server may only be slow.
-        var open = new Dictionary<Task, int>();
+        var open = new List<Task<(int Server, byte[]? Reply)>>();
         var (attempts, limit, result) = (0, all.Count > 0 ? MaxAttempts : 0, (byte[]?)null);
         while (attempts < limit || open.Count > 0)
         {
             if (attempts < limit)
-            {
-                var index = (first + attempts++) % all.Count;
-                open.Add(TryQueryAsync(all[index], packet, query, running.Token), index);
-            }
-
-            var ended = await Task.WhenAny(
-                attempts < limit ? open.Keys.Append(Task.Delay(AttemptInterval, time, running.Token)) : open.Keys
-            );
-            if (!open.Remove(ended, out var server) || await (Task<byte[]?>)ended is not { } reply)
+                open.Add(AskAsync((first + attempts++) % all.Count));
+            var ended = Task.WhenAny(open);
+            if (
+                attempts < limit
+                && await Task.WhenAny(ended, Task.Delay(AttemptInterval, time, running.Token)) != ended
+            )
+                continue;
+            open.Remove(await ended);
+            if (await await ended is not (var server, { } reply))
                 continue;
 
             // No server is asked again after an error.
@@ -68,9 +68,12 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
         }
 
         await running.CancelAsync();
-        await Task.WhenAll(open.Keys);
+        await Task.WhenAll(open);
         ct.ThrowIfCancellationRequested();
         return result;
+
+        async Task<(int, byte[]?)> AskAsync(int server) =>
+            (server, await TryQueryAsync(all[server], packet, query, running.Token));
     }
 
     private static async Task<byte[]?> TryQueryAsync(
