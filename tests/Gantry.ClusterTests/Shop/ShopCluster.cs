@@ -76,8 +76,17 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
     }
 
     /// <summary>Runs a command that must succeed, and returns its output.</summary>
-    public async Task<string> RunAsync(CancellationToken ct, params string[] args) =>
-        (await cluster.RunGantryAsync(ct, args)).ExpectSuccess().Output;
+    public async Task<string> RunAsync(CancellationToken ct, params string[] args)
+    {
+        var outcome = await cluster.RunGantryAsync(ct, args);
+        if (outcome.ExitCode != 0)
+            Assert.Fail(
+                await cluster.FormatDiagnosticsAsync(
+                    $"'gantry {string.Join(' ', args)}' succeeds, instead of: {outcome}"
+                )
+            );
+        return outcome.Output;
+    }
 
     /// <summary>Waits until all replicas run and every customer has placed new orders.</summary>
     public async Task WaitUntilServingAsync(CancellationToken ct)
