@@ -10,6 +10,7 @@ using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
+using Gantry.Model.Threading;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;
@@ -48,12 +49,8 @@ internal sealed class WorkerSessions(
 
     private readonly ConcurrentDictionary<NodeId, WorkerConnection> _connections = new();
     private readonly ConcurrentDictionary<NodeId, WorkerHello> _registered = new();
-    private readonly ConcurrentDictionary<NodeId, TaskCompletionSource> _reconnected = new(
-        store.Current.Nodes.ToDictionary(
-            node => node.Id,
-            _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
-        )
-    );
+    private readonly ConcurrentDictionary<NodeId, TaskCompletionSource> _reconnected = new();
+    private readonly ChangeSignal _connected = new();
     private readonly ConcurrentDictionary<NodeId, (IReadOnlyList<string> Managers, string? Promotion)> _announced =
         new();
     private readonly SetBackDetector _setBack = new(store, time);
@@ -123,6 +120,7 @@ internal sealed class WorkerSessions(
             return connection;
         });
         _reconnected.GetValueOrDefault(node)?.TrySetResult();
+        _connected.Raise();
         if (Interlocked.Exchange(ref _isWaking, 1) == 0)
             _ = WakeAsync();
         using var open = CancellationTokenSource.CreateLinkedTokenSource(ct, connection.Ended);
@@ -276,12 +274,7 @@ internal sealed class WorkerSessions(
         if (HasOutdatedManagers(node))
             ExpectReconnection(node);
 
-        // Just after the manager has started, a node is listed as ready before its worker has connected again.
-        if (store.Current.Find(node) is { State: NodeState.Ready } && _reconnected.TryGetValue(node, out var first))
-            await first
-                .Task.WaitAsync(StreamOpenTimeout, time, ct)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
+        await WaitForConnectionAsync(node, ct);
         var name = store.Current.Find(node)?.Name ?? $"{node}";
         if (!_connections.TryGetValue(node, out var connection))
             throw new WorkerConnectionException(
@@ -305,6 +298,26 @@ internal sealed class WorkerSessions(
         {
             streams.Forget(id);
         }
+    }
+
+    // A node stays ready while its worker connects again, after a change of the leader or a broken connection.
+    private async Task WaitForConnectionAsync(NodeId node, CancellationToken ct)
+    {
+        using var timeoutCts = new CancellationTokenSource(StreamOpenTimeout, time);
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
+        for (var connected = _connected.Next; !IsConnected(); connected = _connected.Next)
+        {
+            var away = store.WaitUntilAsync(state => state.Find(node) is not { State: NodeState.Ready }, waiting.Token);
+            if (await Task.WhenAny(away, connected) == away)
+                break;
+        }
+
+        await waiting.CancelAsync();
+        ct.ThrowIfCancellationRequested();
+
+        bool IsConnected() =>
+            _connections.ContainsKey(node)
+            && _reconnected.GetValueOrDefault(node) is null or { Task.IsCompleted: true };
     }
 
     // Workers learn the managers at the start of a session.

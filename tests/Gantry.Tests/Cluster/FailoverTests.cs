@@ -159,6 +159,25 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    public async Task A_command_waits_for_a_ready_node_that_is_connecting_again()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.RunAsync("node cordon one");
+        await cluster.DeployAsync("shop", Shop);
+        var manager = cluster.Network.Transports[cluster["one"].Address];
+        manager.Refuse(cluster["two"].Address);
+        await cluster.AdvanceAsync(TimeSpan.FromMilliseconds(100));
+        await using var repair = cluster.Time.Clock.CreateTimer(
+            _ => manager.Refuse(),
+            null,
+            TimeSpan.FromMilliseconds(100),
+            Timeout.InfiniteTimeSpan
+        );
+
+        await cluster.RunAsync("exec shop_web.1 true");
+    }
+
+    [Fact]
     public async Task A_demotion_is_refused_if_a_remaining_manager_has_just_failed()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
