@@ -141,9 +141,11 @@ public sealed class DockerCreateBodyTests(LocalEngine local) : IAsyncDisposable
         var id = await _scope.RunAsync("oom", body, Ct);
 
         await local.Engine.Containers.WaitAsync(id, Ct);
+
+        // The engine may send this event after "die".
         var seen = await Events.WaitUntilAsync(
             local.Engine.WatchEventsAsync(_scope.Ours.With("type", "container"), since, Ct),
-            "die",
+            "oom",
             Ct
         );
 
