@@ -137,7 +137,8 @@ public sealed class ApiFuzzTests
                 TestContext.Current.CancellationToken
             );
             timeoutCts.CancelAfter(WaitTimeout);
-            var description = $"Seed {seed}, request {i}: {route.Method} {request.RequestUri}\n{request.Headers}\n{body}";
+            var description =
+                $"Seed {seed}, request {i}: {route.Method} {request.RequestUri}\n{request.Headers}\n{body}";
             using var response = await SendAsync(rig.Http, request, description, timeoutCts.Token);
 
             // 503 is the answer when no worker can be asked, as here.
