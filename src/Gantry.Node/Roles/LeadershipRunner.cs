@@ -105,7 +105,7 @@ internal sealed partial class LeadershipRunner(NodeContext node, ManagerHost hos
             await Task.WhenAny(lost, Task.Delay(_etcd.ElectionTimeout / 5, node.Time, ct));
         }
 
-        // A full disk may also have stopped etcd, without which there is no handover.
+        // A handover needs etcd, which a full disk may have stopped.
         if (lost.IsCompleted || (!ct.IsCancellationRequested && !await monitor.ConfirmAsync()))
         {
             replica.Tracker.EndLeading();

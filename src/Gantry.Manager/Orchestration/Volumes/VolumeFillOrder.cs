@@ -28,7 +28,7 @@ internal static class VolumeFillOrder
         if (users.Count == 0 || theirs.Concat(own).Any(task => task.Observed.ContainerId is not null && Mounts(task)))
             return false;
 
-        // An update waits for this container, so that must not wait for a task that may never come.
+        // In an update, wait only for a task that exists. Otherwise a dependency without tasks would block the update.
         return !own.Any(task => task.State == TaskState.Running) || theirs.Any(task => task.IsLive && Mounts(task));
 
         bool Mounts(ServiceTask task) => state.GetUses(task).Any(use => use.Volume.Name == volume);
