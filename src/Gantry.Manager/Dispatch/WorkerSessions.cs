@@ -49,10 +49,8 @@ internal sealed class WorkerSessions(
 
     private readonly ConcurrentDictionary<NodeId, WorkerConnection> _connections = new();
     private readonly ConcurrentDictionary<NodeId, WorkerHello> _registered = new();
-    private readonly ConcurrentDictionary<NodeId, TaskCompletionSource> _reconnected = new();
     private readonly ChangeSignal _connected = new();
-    private readonly ConcurrentDictionary<NodeId, (IReadOnlyList<string> Managers, string? Promotion)> _announced =
-        new();
+    private readonly ConcurrentDictionary<NodeId, AnnouncedManagers> _announced = new();
     private readonly SetBackDetector _setBack = new(store, time);
     private readonly DnsUpdateThrottle _throttle = new(time);
     private readonly Lock _sharingLock = new();
@@ -88,7 +86,7 @@ internal sealed class WorkerSessions(
         var node = await nodeUpdater.RegisterAsync(hello, ct);
         heartbeats.RecordStart(hello.NodeId);
         var state = store.Current;
-        var (addresses, promotion) = _announced[node.Id] = (managers(), FindPromotion(node.Id));
+        var (addresses, promotion) = _announced[node.Id] = new AnnouncedManagers(managers(), FindPromotion(node.Id));
         return new WorkerHelloResponse(
             Math.Min(hello.MaxVersion, WorkerProtocolVersion.Newest),
             state.Settings.ClusterId.ToString(),
@@ -113,13 +111,15 @@ internal sealed class WorkerSessions(
     )
     {
         _setBack.RecordSession(node);
-        using var connection = new WorkerConnection(new AssignmentUpdateBuilder(node, _throttle, time, IsEverywhere));
+        using var connection = new WorkerConnection(new AssignmentUpdateBuilder(node, _throttle, time, IsEverywhere))
+        {
+            Announced = _announced.GetValueOrDefault(node),
+        };
         _connections.AddOrUpdate(node, connection, (_, before) =>
         {
             before.End();
             return connection;
         });
-        _reconnected.GetValueOrDefault(node)?.TrySetResult();
         _connected.Raise();
         if (Interlocked.Exchange(ref _isWaking, 1) == 0)
             _ = WakeAsync();
@@ -270,10 +270,6 @@ internal sealed class WorkerSessions(
     /// <exception cref="WorkerConnectionException">The node has no worker connected, or it does not answer.</exception>
     public async Task<Stream> OpenAsync(NodeId node, CancellationToken ct)
     {
-        // The next heartbeat ends this session, and would cut the stream off.
-        if (HasOutdatedManagers(node))
-            ExpectReconnection(node);
-
         await WaitForConnectionAsync(node, ct);
         var name = store.Current.Find(node)?.Name ?? $"{node}";
         if (!_connections.TryGetValue(node, out var connection))
@@ -315,30 +311,23 @@ internal sealed class WorkerSessions(
         await waiting.CancelAsync();
         ct.ThrowIfCancellationRequested();
 
+        // The next heartbeat ends a session with outdated managers, and would cut the stream off.
         bool IsConnected() =>
-            _connections.ContainsKey(node)
-            && _reconnected.GetValueOrDefault(node) is null or { Task.IsCompleted: true };
+            _connections.TryGetValue(node, out var connection) && !IsOutdated(node, connection.Announced);
     }
 
     // Workers learn the managers at the start of a session.
     private void ThrowIfManagersChanged(NodeId node)
     {
-        if (!HasOutdatedManagers(node))
+        if (!IsOutdated(node, _announced.GetValueOrDefault(node)))
             return;
         heartbeats.RecordHeartbeat(node);
-        ExpectReconnection(node);
         throw new WorkerConnectionException("The managers of the cluster have changed.");
     }
 
-    private bool HasOutdatedManagers(NodeId node) =>
-        _announced.TryGetValue(node, out var known)
-        && (known.Promotion != FindPromotion(node) || !known.Managers.SequenceEqual(managers()));
-
-    private void ExpectReconnection(NodeId node)
-    {
-        var next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _reconnected.AddOrUpdate(node, next, (_, awaited) => awaited.Task.IsCompleted ? next : awaited);
-    }
+    private bool IsOutdated(NodeId node, AnnouncedManagers? announced) =>
+        announced is not null
+        && (announced.Promotion != FindPromotion(node) || !announced.Addresses.SequenceEqual(managers()));
 
     private string? FindPromotion(NodeId node) =>
         store.Current.FindMember(node) is { Phase: ManagerPhase.Joining } member ? member.Id : null;
