@@ -89,6 +89,21 @@ public sealed class DiskPressureTests
     }
 
     [Fact]
+    public async Task The_leadership_is_not_transferred_to_a_manager_with_a_full_disk()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var disk = await cluster["one"].MoveToSmallDiskAsync(reservedPercent: 10);
+        await AddManagersAsync(cluster);
+        disk.Fill();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        var refused = await cluster.TryRunAsync("cluster transfer-leader one");
+
+        Assert.NotEqual(0, refused.ExitCode);
+        Assert.Contains("The disk of manager one is full", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_manager_with_a_full_disk_survives_its_demotion()
     {
         await using var cluster = await TestCluster.StartAsync();

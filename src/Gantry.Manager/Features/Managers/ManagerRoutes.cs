@@ -40,6 +40,8 @@ internal sealed class ManagerRoutes(
             (changes, nodes) =>
                 nodes is not [var node] ? "Name exactly one node."
                 : node.Id == server.NodeId() ? null
+                : health.IsDiskFull(node.Id) && server.NodeId() is { } leader && !health.IsDiskFull(leader)
+                    ? $"The disk of manager {node.Name} is full, so it would hand the leadership back. Free space in its data directory first."
                 : changes.TransferLeadership(node, local.Term)
         );
         // A manager without a leader answers this route itself.
