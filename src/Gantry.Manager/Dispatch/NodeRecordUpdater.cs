@@ -196,6 +196,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
             MeshProblem = report.MeshProblem,
             RulesProblem = report.RulesProblem,
             DiskProblem = report.DiskProblem,
+            DiskUnwritableSince = KeepSince(report.DiskProblem is not null, node.DiskUnwritableSince),
             DiskStalledSince = KeepSince(report.IsDiskStalled, node.DiskStalledSince),
             SilentPeers = FindSilentPeers(node, report),
         };

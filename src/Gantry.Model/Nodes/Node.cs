@@ -198,6 +198,10 @@ public sealed record Node(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? DiskProblem { get; init; }
 
+    /// <summary>Since when it has had a <see cref="DiskProblem"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public DateTimeOffset? DiskUnwritableSince { get; init; }
+
     /// <summary>The names of the ready nodes that it cannot reach through the mesh. Null: none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public IReadOnlyList<string>? SilentPeers { get; init; }

@@ -82,7 +82,7 @@ public sealed class DataDirectoryTests
 
         await cluster.DeployAsync("shop", "services: {web: {image: 'sim:runs', deploy: {mode: global}}}");
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
-        Assert.Matches("two.*disk_unwritable|disk_unwritable.*two", (await cluster.TryRunAsync("conditions")).Out);
+        Assert.Matches("two +disk_unwritable .* seconds ago", (await cluster.TryRunAsync("conditions")).Out);
 
         Directory.Delete(path);
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));

@@ -202,7 +202,10 @@ internal static class NodeConditions
                 ConditionReason.Failed,
                 $"it cannot write to its data directory: {problem}",
                 "Check the free space, the mount options and the kernel's log (dmesg)."
-            )
+            ) with
+            {
+                Since = node.DiskUnwritableSince,
+            }
             : null;
 
     private static Condition? FindFullDisk(Snapshot state, Node node) =>
