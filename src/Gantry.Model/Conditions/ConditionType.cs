@@ -40,6 +40,7 @@ public static class ConditionType
     public const string StandbyBehind = "standby_behind";
     public const string StoreUnwritable = "store_unwritable";
     public const string TasksRejected = "tasks_rejected";
+    public const string TmpfsNotShared = "tmpfs_not_shared";
     public const string TokenExpiring = "token_expiring";
     public const string VolumeUnavailable = "volume_unavailable";
 }

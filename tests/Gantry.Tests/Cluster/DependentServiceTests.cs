@@ -166,10 +166,13 @@ public sealed class DependentServiceTests
         await cluster.RunAsync("volume move shop_data --to one");
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
         Assert.Equal(["one", "one", "one"], cluster.RunningContainers().Select(container => container.Node.Name));
+        Assert.DoesNotContain(await cluster.ListConditionsAsync(), line =>
+            line.StartsWith("tmpfs", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
-    public async Task A_replica_that_does_not_fit_beside_the_other_user_of_its_tmpfs_volume_runs_elsewhere_and_stays()
+    public async Task A_replica_that_does_not_fit_beside_the_other_user_of_its_tmpfs_volume_stays_elsewhere_and_is_reported()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 2);
         await cluster.DeployAsync(
@@ -186,6 +189,7 @@ public sealed class DependentServiceTests
         await cluster.AdvanceAsync(TimeSpan.FromMinutes(2));
 
         Assert.Equal([true, true, true], cluster.History.Select(container => container.IsRunning));
+        Assert.Equal(["tmpfs_not_shared shop_worker Unschedulable"], await cluster.ListConditionsAsync());
     }
 
     [Fact]

@@ -27,7 +27,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
     private static readonly TimeSpan LongGrace = TimeSpan.FromMinutes(10);
 
     /// <summary>Automatic rebalancing begins a minute after a node has returned.</summary>
-    private static readonly TimeSpan SpreadGrace = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan PlacementGrace = TimeSpan.FromMinutes(3);
 
     private static readonly Dictionary<string, string> Titles = new()
     {
@@ -64,6 +64,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.SourceUnreachable] = "Stack {0} cannot follow its repository",
         [ConditionType.StandbyBehind] = "The standby copy of {0} is behind",
         [ConditionType.TasksRejected] = "Node {0} could not start a task",
+        [ConditionType.TmpfsNotShared] = "{0} does not share its tmpfs volume",
         [ConditionType.TokenExpiring] = "Token {0} expires",
         [ConditionType.VolumeUnavailable] = "Volume {0} cannot be used",
     };
@@ -139,8 +140,8 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         {
             Stacks = ListStacks(condition),
         };
-        if (condition.Type == ConditionType.ReplicasNotSpread)
-            return new(alert, SpreadGrace);
+        if (condition.Type is ConditionType.ReplicasNotSpread or ConditionType.TmpfsNotShared)
+            return new(alert, PlacementGrace);
         if (FindService(condition) is { } service)
             return ToServiceAlert(
                 condition,

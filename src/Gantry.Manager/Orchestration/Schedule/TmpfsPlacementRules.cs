@@ -42,18 +42,22 @@ internal static class TmpfsPlacementRules
         IEnumerable<ServiceTask> tasks,
         DateTimeOffset now
     ) =>
+        FindApart(state, service, tasks)
+            .Where(task =>
+                PendingTaskScheduler.RankNodes(state, task, now) is { } ranking
+                && FindNodes(state, service).Except(ranking.Refusals.Select(refusal => refusal.NodeId)).Any()
+            );
+
+    /// <summary>Returns the tasks on ready nodes that lack the service which they follow, while that runs elsewhere.</summary>
+    public static IEnumerable<ServiceTask> FindApart(Snapshot state, Service service, IEnumerable<ServiceTask> tasks) =>
         FindNodes(state, service) is { Count: > 0 } shared
             ? tasks.Where(task =>
-                task.NodeId is { } node
-                && !shared.Contains(node)
-                && state.Find(node) is { State: NodeState.Ready }
-                && PendingTaskScheduler.RankNodes(state, task, now) is { } ranking
-                && shared.Except(ranking.Refusals.Select(refusal => refusal.NodeId)).Any()
+                task.NodeId is { } node && !shared.Contains(node) && state.Find(node) is { State: NodeState.Ready }
             )
             : [];
 
-    private static HashSet<NodeId>? FindNodes(Snapshot state, Service service) =>
+    private static HashSet<NodeId> FindNodes(Snapshot state, Service service) =>
         FindLeader(state, service) is { } leader
             ? [.. state.GetTasks(leader.Id).Where(task => task.IsLive).Select(task => task.NodeId).OfType<NodeId>()]
-            : null;
+            : [];
 }

@@ -27,7 +27,7 @@ internal static class ClusterConditions
             .. state
                 .Services.OrderBy(service => service.FullName, StringComparer.Ordinal)
                 .SelectMany(service => ServiceConditions.Derive(state, service)),
-            .. SpreadConditions.Derive(state, seen.Now),
+            .. PlacementConditions.Derive(state, seen.Now),
             .. SourceConditions.Derive(state),
             .. BackupConditions.Derive(state, seen.Now),
             .. DeriveForCertificates(state, seen.Now),

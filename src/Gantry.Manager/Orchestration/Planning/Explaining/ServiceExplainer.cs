@@ -26,11 +26,11 @@ internal static class ServiceExplainer
             explanation = explanation with { Fix = failover };
         if (HostFolderMessages.Describe(state, service) is { } folder)
             explanation = explanation with { Facts = [.. explanation.Facts, new("host folder", folder)] };
-        if (SpreadConditions.Find(state, service, now) is { } crowded)
+        foreach (var placement in PlacementConditions.Derive(state, service, now))
             explanation = explanation with
             {
-                Summary = $"{explanation.Summary} {crowded.Message}",
-                Fix = explanation.Fix ?? crowded.Fix,
+                Summary = $"{explanation.Summary} {placement.Message}",
+                Fix = explanation.Fix ?? placement.Fix,
             };
         // The conditions decide whether a service is well. Its current tasks do not show all of them.
         if (

@@ -1,0 +1,65 @@
+using Gantry.Manager.Orchestration.Planning.Rebalancing;
+using Gantry.Manager.Orchestration.Schedule;
+using Gantry.Manager.State;
+using Gantry.Model.Conditions;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Planning.Conditions;
+
+/// <summary>Finds the services that run, but on nodes that may harm them. These conditions do not degrade a service. Pure.</summary>
+internal static class PlacementConditions
+{
+    public static IEnumerable<Condition> Derive(Snapshot state, DateTimeOffset now) =>
+        state
+            .Services.SelectMany(service => Derive(state, service, now))
+            .OrderBy(condition => condition.Subject, StringComparer.Ordinal);
+
+    public static IEnumerable<Condition> Derive(Snapshot state, Service service, DateTimeOffset now) =>
+        new[] { FindSingleNode(state, service, now), FindUnsharedTmpfs(state, service) }.OfType<Condition>();
+
+    // The service would lose all replicas with one node, although a rebalance could spread them.
+    private static Condition? FindSingleNode(Snapshot state, Service service, DateTimeOffset now)
+    {
+        if (service.WantedReplicas < 2 || !state.Nodes.Skip(1).Any())
+            return null;
+        var live = state.GetTasks(service.Id).Where(task => task.IsLive).ToList();
+        if (
+            live.DistinctBy(task => task.NodeId).Count() != 1
+            || !RebalancePlan.CanMove(state, service)
+            || RebalancePlan.PlanMove(state, live[^1], now) is not { } move
+        )
+            return null;
+        return new Condition(
+            Condition.OfService,
+            service.FullName,
+            ConditionType.ReplicasNotSpread,
+            ConditionReason.SingleNode,
+            $"All {live.Count} replicas run on node {move.From.Name}, although node {move.To.Name} could run some.",
+            "The next release spreads them. To do it now: gantry rebalance"
+        )
+        {
+            Stack = service.Stack,
+            Since = live.Select(task => task.InServiceSince).Append(move.To.StateSince).Max(),
+        };
+    }
+
+    // Only the user knows whether the services need the same files, as they do for a socket.
+    private static Condition? FindUnsharedTmpfs(Snapshot state, Service service) =>
+        (
+            from task in TmpfsPlacementRules.FindApart(state, service, state.GetTasks(service.Id))
+            where task.IsInService
+            let other = TmpfsPlacementRules.FindLeader(state, service)?.FullName
+            select new Condition(
+                Condition.OfService,
+                service.FullName,
+                ConditionType.TmpfsNotShared,
+                ConditionReason.Unschedulable,
+                $"{task.Name} runs on another node than {other}, so they have different files in their tmpfs volume.",
+                "Let them run on the same nodes. If they share no files, give each its own tmpfs mount."
+            )
+            {
+                Stack = service.Stack,
+                Since = task.InServiceSince,
+            }
+        ).FirstOrDefault();
+}
