@@ -44,10 +44,20 @@ internal static class NodeIsolationReconciler
             ? "WireGuard is not installed. Install the packages wireguard-tools and wireguard-go, and restart Gantry."
         : node.MeshProblem
             ?? node.RulesProblem
-            ?? (IsCutOff(state, node) ? DescribeSilentPeers(node, node.SilentPeers!) : null);
+            ?? (IsCutOff(state, node) ? DescribeSilentPeers(state, node, node.SilentPeers!) : null);
 
-    public static string DescribeSilentPeers(Node node, IEnumerable<string> peers) =>
-        $"Its containers cannot reach those on {string.Join(", ", peers)}. Open UDP port {node.Mesh?.Port} between the nodes.";
+    public static string DescribeSilentPeers(Snapshot state, Node node, IReadOnlyList<string> peers)
+    {
+        var twins = state
+            .Nodes.Where(other => other.State == NodeState.Ready)
+            .OrderBy(other => other.Name, StringComparer.Ordinal)
+            .GroupBy(other => (other.Address, other.Mesh?.Port), other => other.Name)
+            .FirstOrDefault(names => names.Count() > 1 && names.Intersect([node.Name, .. peers]).Any());
+        var fix = twins is null
+            ? $"Open UDP port {node.Mesh?.Port} between the nodes."
+            : $"Nodes {string.Join(" and ", twins)} advertise the same address, {twins.Key.Address}. Start each with its own --advertise.";
+        return $"Its containers cannot reach those on {string.Join(", ", peers)}. {fix}";
+    }
 
     private static bool IsCutOff(Snapshot state, Node node) =>
         node.SilentPeers is { } silent

@@ -114,7 +114,7 @@ internal static class NodeConditions
     private static string? FindBrokenLinks(Snapshot state, Node node) =>
         node.State == NodeState.Ready
         && node.SilentPeers?.Where(name => state.FindNode(name) is { IsolatedSince: null }).ToList() is [_, ..] peers
-            ? NodeIsolationReconciler.DescribeSilentPeers(node, peers)
+            ? NodeIsolationReconciler.DescribeSilentPeers(state, node, peers)
             : null;
 
     private static Condition? FindClones(Node node) =>
