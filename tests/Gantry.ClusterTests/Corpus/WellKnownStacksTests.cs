@@ -12,6 +12,7 @@ using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Tests.Compose;
 using Gantry.Tests.Testing;
+using Gantry.Worker.ContainerLogs;
 
 namespace Gantry.ClusterTests.Corpus;
 
@@ -172,7 +173,8 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
             CultureInfo.InvariantCulture
         );
 
-    // Collects leftovers on the engine, in the kernel and in Gantry's data, which may keep only history.
+    // Collects leftovers on the engine, in the kernel and in Gantry's data, which may keep only history. That includes
+    // the logs of removed containers, until they expire.
     private async Task<Dictionary<string, string>> GetTracesAsync()
     {
         string[] places = [host.Engine.Folder, host.Server.Folder];
@@ -193,7 +195,7 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
                 '\n',
                 Directory
                     .EnumerateFiles(host.Server.DataDirectory, "*", SearchOption.AllDirectories)
-                    .Where(f => Path.GetExtension(f) is not (".log" or ".sealed"))
+                    .Where(f => Path.GetExtension(f) is not (".log" or ".sealed" or KeptLog.Extension))
                     .Order(StringComparer.Ordinal)
             ),
         };
