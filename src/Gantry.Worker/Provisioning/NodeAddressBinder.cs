@@ -20,11 +20,14 @@ internal static class NodeAddressBinder
     /// <exception cref="NodeOperationException">Another program listens on one of the TCP ports.</exception>
     public static void RequireFreePorts(params int[] ports)
     {
-        foreach (var port in ports.Where(port => TryBind(IPAddress.Any, port) == SocketError.AddressAlreadyInUse))
+        foreach (var port in ports.Where(IsInUse))
             throw new NodeOperationException(
                 $"Port {port}/tcp is in use on the node. Find the program with 'ss -lntp', and stop it."
             );
     }
+
+    /// <summary>Whether a program listens on a TCP port.</summary>
+    public static bool IsInUse(int port) => TryBind(IPAddress.Any, port) == SocketError.AddressAlreadyInUse;
 
     private static SocketError TryBind(IPAddress address, int port)
     {

@@ -1,3 +1,4 @@
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
 using Gantry.Wire;
 using Gantry.Worker.Commands;
@@ -67,6 +68,16 @@ internal sealed class ProvisioningCommands(ProvisionedServices services, IEngine
         );
     }
 
+    // See findings/swarm-leave-keeps-gossip-port.sh.
+    private static void RequireFreeGossipPort()
+    {
+        if (NodeAddressBinder.IsInUse(SwarmProvisioner.GossipPort))
+            throw new NodeOperationException(
+                $"Port {SwarmProvisioner.GossipPort}/tcp is in use on the node. Find the program with 'ss -lntp'. "
+                    + "If it is dockerd, which can keep the port after it has left a Swarm, drain the node and restart Docker."
+            );
+    }
+
     private void AddSwarm(NodeCommandTable table)
     {
         var swarm = new SwarmProvisioner(engine);
@@ -76,19 +87,16 @@ internal sealed class ProvisioningCommands(ProvisionedServices services, IEngine
                 await NodeAddressBinder.EnsureAddressAsync(init.Address, call.Aborted);
                 return await swarm.InitAsync(
                     init,
-                    () => NodeAddressBinder.RequireFreePorts(SwarmProvisioner.ControlPort, SwarmProvisioner.GossipPort),
+                    () =>
+                    {
+                        NodeAddressBinder.RequireFreePorts(SwarmProvisioner.ControlPort);
+                        RequireFreeGossipPort();
+                    },
                     call.Aborted
                 );
             }
         );
-        table.Add<JoinSwarm, string?>(
-            (join, call) =>
-                swarm.JoinAsync(
-                    join,
-                    () => NodeAddressBinder.RequireFreePorts(SwarmProvisioner.GossipPort),
-                    call.Aborted
-                )
-        );
+        table.Add<JoinSwarm, string?>((join, call) => swarm.JoinAsync(join, RequireFreeGossipPort, call.Aborted));
         table.Add<CheckSwarm, string?>((check, call) => swarm.FindDriftAsync(check, call.Aborted));
         table.Add<LeaveSwarm>((leave, call) => swarm.LeaveAsync(leave.Membership, call.Aborted));
         table.Add<RemoveSwarmNode>((remove, call) => swarm.RemoveNodeAsync(remove, call.Aborted));

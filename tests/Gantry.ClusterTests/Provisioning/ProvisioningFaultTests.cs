@@ -108,6 +108,19 @@ public sealed class ProvisioningFaultTests
         );
         await lab.RunAsync("docker2 swarm leave --force");
 
+        using (var listener = lab.Machines[0].Network.Start("busybox", "httpd", "-f", "-p", "7946"))
+        {
+            await lab.WaitAsync("ss -lnt | grep :7946");
+            Assert.Matches(
+                "7946/tcp is in use.*restart Docker",
+                await lab.FailAsync("gantry swarm create old --nodes m1")
+            );
+            listener.Kill();
+            await listener.WaitForExitAsync(Ct);
+        }
+
+        await lab.RunAsync("gantry swarm rm old --yes");
+
         await lab.FailAsync(
             $"gantry k3s create lab --nodes m1 --version v1.34.3+k3s1 --sha256 {new string('0', 64)} --source {ProvisioningLab.K3sStandIn}"
         );
@@ -130,7 +143,15 @@ public sealed class ProvisioningFaultTests
         Assert.Equal("2", await lab.RunAsync("docker node ls -q | wc -l"));
         await lab.RunAsync("gantry swarm remove-node old m2");
         Assert.Equal("1", await lab.RunAsync("docker node ls -q | wc -l"));
-        await lab.RunAsync("gantry swarm add-node old m2");
+        if (await lab.TryRunAsync("gantry swarm add-node old m2") is { ExitCode: not 0 } refusal)
+        {
+            // A busy engine can keep its gossip port when it leaves. The advice must then help.
+            Assert.Matches("7946/tcp is in use.*restart Docker", refusal.Errors);
+            await worker.Machine.KillEngineAsync(Ct);
+            await worker.Machine.BootEngineAsync(Ct);
+            await lab.RunAsync($"gantry operation retry {LastOperation}");
+        }
+
         Assert.Equal("2", await lab.RunAsync("docker node ls -q | wc -l"));
         await lab.RunAsync("gantry swarm remove-node old m2");
 
