@@ -30,8 +30,8 @@ internal sealed class S3Server : IDisposable
                 "/dev/null",
                 "--auth-key",
                 $"{Key},{secret}",
-                // Tests change the files of the bucket directly.
-                "--dir-cache-time=0s",
+                // Tests change the files of the bucket directly. Without any cache, rclone keeps the processor busy.
+                "--dir-cache-time=10ms",
                 "--addr",
                 $"127.0.0.1:{_port}",
                 _folder.FullName,
