@@ -74,6 +74,9 @@ internal static class HostProcesses
             _ = Send(pid, signal);
     }
 
+    /// <summary>Whether a process has taken the signal <see cref="Stop"/>.</summary>
+    public static bool IsStopped(int pid) => Lines($"/proc/{pid}/status").Contains("State:\tT (stopped)");
+
     /// <returns>Null if the process has ended.</returns>
     public static string? FindWorkingDirectory(int id) => new FileInfo($"/proc/{id}/cwd").LinkTarget;
 

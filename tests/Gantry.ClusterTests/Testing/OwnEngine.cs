@@ -169,7 +169,19 @@ internal sealed class OwnEngine : IAsyncDisposable
     }
 
     /// <summary>Suspends the engine, so that calls hang. Its containers keep running.</summary>
-    public void Freeze() => Signal(HostProcesses.Stop);
+    public void Freeze()
+    {
+        Signal(HostProcesses.Stop);
+
+        // The other threads go on until the one that takes the signal has had its turn.
+        Assert.True(
+            SpinWait.SpinUntil(
+                () => _process is not { HasExited: false } process || HostProcesses.IsStopped(process.Id),
+                Eventually.WaitTimeout
+            ),
+            "dockerd does not stop."
+        );
+    }
 
     public void Thaw() => Signal(HostProcesses.Continue);
 
