@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Conditions;
@@ -260,12 +261,17 @@ public sealed class MeshTests
                     ConditionReason.NodeIsolated,
                     StringComparison.Ordinal
                 )
-                && await cluster.RunGantryAsync(ct, "network", "check") is var check
-                && (check.Output + check.Errors).Contains("the ingress forwards requests", StringComparison.Ordinal),
+                && (await cluster.Server.Api.GetAsync(NetworkApi.GetStatus, ct)).Nodes.Count(node =>
+                    node.Ingress is [{ Backends: [var backend] }] && node.Containers.Any(c => c.Address == backend)
+                ) == 2,
             2 * Eventually.WaitTimeout,
-            () => cluster.FormatDiagnosticsAsync("the ingress has fewer backends than the service has replicas"),
+            () => cluster.FormatDiagnosticsAsync("a node is isolated, and each ingress uses only the local replica"),
             Ct
         );
+        var check = (await cluster.RunGantryAsync(Ct, "network", "check")).Expect(1);
+        Assert.Contains("gets no response from m2", check.Output + check.Errors, StringComparison.Ordinal);
+        var worker = cluster.Workers[0].Machine;
+        await worker.Network.RunAsync(Ct, "curl", "-fsH", "Host: shop.test", worker.Address);
     }
 
     [Fact]
