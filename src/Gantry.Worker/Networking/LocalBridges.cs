@@ -74,6 +74,9 @@ internal static class LocalBridges
         await SetAsync("/proc/sys/net/ipv6/conf/all/proxy_ndp", on: true, Consequence, ct);
     }
 
+    /// <returns>A folder for each network interface. Unlike <see cref="ListPorts"/>, this follows no links.</returns>
+    public static IReadOnlyList<string> ListInterfaces() => Directory.GetDirectories(Settings);
+
     /// <returns>
     /// Folders of the bridge's ports, one for each container on it; none if the bridge no longer exists.
     /// </returns>

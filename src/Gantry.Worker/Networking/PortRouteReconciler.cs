@@ -31,6 +31,7 @@ internal sealed partial class PortRouteReconciler : IPortRules
     // one more.
     private HashSet<IPAddress> _reflected = [];
     private HashSet<string> _hairpins = [];
+    private IReadOnlyList<string> _interfaces = [];
 
     // True at first: the previous process may have left flows behind.
     private bool _mayHaveUdpFlows = true;
@@ -185,7 +186,10 @@ internal sealed partial class PortRouteReconciler : IPortRules
         isChanged |= await LocalBridges.EnableForwardingAsync(ct);
         foreach (var bridge in bridges)
             isChanged |= await LocalBridges.SetRouteLocalnetAsync(bridge, on: true, ct);
-        _reflected = [];
+
+        // A restarted container may have its old address, but has a new interface.
+        if (LocalBridges.ListInterfaces() is var interfaces && !interfaces.SequenceEqual(_interfaces))
+            (_reflected, _interfaces) = ([], interfaces);
         await SetHairpinsAsync(desired, ct);
 
         if (!isChanged)
@@ -211,7 +215,7 @@ internal sealed partial class PortRouteReconciler : IPortRules
             return false;
 
         var listing = await ListAsync(ct);
-        _hairpins = [];
+        (_reflected, _hairpins) = ([], []);
         if (isUntouched && FirewallGeneration.TryRead() == generation)
         {
             _listing = listing;

@@ -199,8 +199,14 @@ internal sealed class ContainerUsageReader(string procFolder)
 
     private static string? ReadText(string folder, string file)
     {
-        var path = Path.Combine(folder, file);
-        return File.Exists(path) ? ReadKernelText(path) : null;
+        try
+        {
+            return ReadKernelText(Path.Combine(folder, file));
+        }
+        catch (Exception ex) when (ex is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return null;
+        }
     }
 
     // A third of the work of File.ReadAllText, which suits large files. The kernel gives the whole text at once.
