@@ -70,6 +70,34 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     }
 
     [Fact]
+    public async Task A_container_reaches_itself_after_a_restart_with_the_same_address()
+    {
+        var subnet = NetworkLab.RandomSubnet();
+        var address = await Lab.RunWebAsync(await Lab.AddNetworkAsync(subnet, Ct), "alone", Ct);
+        var ruleset = new DesiredNftablesRuleset(
+            [new PortRoute(null, _port, PortProtocol.Tcp, [new IPEndPoint(address, 80)])],
+            [subnet]
+        );
+        await Eventually.HoldsAsync(
+            async () => await _routes.ApplyAsync(ruleset, Ct) == PortRouteApplyResult.Unchanged,
+            "the rules are in place",
+            Ct
+        );
+
+        await HostTool.RunAsync(Ct, "docker", "restart", "-t", "0", Lab.ContainerName("alone"));
+        await _routes.ApplyAsync(ruleset, Ct);
+
+        await Eventually.HoldsAsync(
+            async () =>
+                (
+                    await NetworkLab.GetFromContainerAsync(Lab.ContainerName("alone"), Url(Lab.HostAddress), Ct)
+                ).StartsWith("alone", StringComparison.Ordinal),
+            "the container reaches itself",
+            Ct
+        );
+    }
+
+    [Fact]
     public async Task A_port_of_the_loopback_address_is_not_open_to_others()
     {
         await ApplyAsync(_backends, IPAddress.Loopback);
