@@ -61,7 +61,7 @@ test_on() {
     ./dev install
     docker version --format "{{.Server.Version}}" >"$results/$engine.version"
     code=0
-    GANTRY_BINARY="$binary" dotnet "artifacts/bin/$project/release/$project.dll" --no-progress --timeout 30m --results-directory "$results" \
+    GANTRY_BINARY="$binary" dotnet "artifacts/bin/$project/release/$project.dll" --progress off --timeout 30m --results-directory "$results" \
       --report-xunit-xml --report-xunit-xml-filename "$engine-$project.xml" "$@" || code=$?
     ./dev down
     exit $code' bash "$results" "$engine" "$project" "$PWD/$packages/gantry" "$@" || code=$?
