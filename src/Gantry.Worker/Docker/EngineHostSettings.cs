@@ -10,6 +10,9 @@ namespace Gantry.Worker.Docker;
 /// <param name="root">The root of the host's file system.</param>
 internal sealed partial class EngineHostSettings(string root = "")
 {
+    /// <summary>The name of the ulimit for open files.</summary>
+    public const string OpenFiles = "nofile";
+
     private const long EarlierOpenFiles = 1 << 20;
 
     // SOL_SOCKET and SO_PEERCRED of Linux.

@@ -9,8 +9,6 @@ namespace Gantry.Worker.Tasks;
 /// <summary>Creates a container of a task and connects it to its networks. Idempotent.</summary>
 internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogger log)
 {
-    private const string OpenFiles = "nofile";
-
     /// <param name="image">The name or ID of the image on this node.</param>
     /// <returns>The container's id, and the engine's warnings about settings that it ignores.</returns>
     /// <exception cref="EngineException">The container cannot be created; the message says why.</exception>
@@ -28,14 +26,16 @@ internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogge
             .ToLookup(a => a.Network, a => a.Address);
         var networks = await context.Networks.AssignAddressesAsync(task, reserved, ct);
         task = task with { Container = task.Container with { Networks = networks } };
-        var engine = context.EngineInfo ??= await context.Engine.GetInfoAsync(ct);
         if (
-            new EngineHostSettings().FindOpenFileLimit(engine) is { } limit
-            && task.Container.Ulimits.All(own => own.Name != OpenFiles)
+            await context.FindOpenFileLimitAsync(ct) is { } limit
+            && task.Container.Ulimits.All(own => own.Name != EngineHostSettings.OpenFiles)
         )
             task = task with
             {
-                Container = task.Container with { Ulimits = [.. task.Container.Ulimits, new(OpenFiles, limit, limit)] },
+                Container = task.Container with
+                {
+                    Ulimits = [.. task.Container.Ulimits, new(EngineHostSettings.OpenFiles, limit, limit)],
+                },
             };
         var body = ContainerCreateRequestBuilder.Build(task, context.ClusterId, image, GetResolvers(task)) with
         {

@@ -280,7 +280,7 @@ internal sealed partial class TaskRunner(
             Report(_observed with { RestartRequestedAt = requestedAt }, isUrgent: true);
         var action = await _restarter.DecideAsync(_desired, exited, _wake.Signal, ct);
         if (action == RestartAction.Restart)
-            action = await RestartAsync(ct);
+            action = await RestartAsync(exited, ct);
         if (action == RestartAction.Replace)
             return await ApplyStateAsync(_restarter.GetFinalState(exit, exited), ct);
         if (_restarter.WaitReason is { } waitReason)
@@ -288,11 +288,22 @@ internal sealed partial class TaskRunner(
         return action == RestartAction.Restart;
     }
 
-    private async Task<RestartAction> RestartAsync(CancellationToken ct)
+    private async Task<RestartAction> RestartAsync(ObservedTaskContainer exited, CancellationToken ct)
     {
         using var turn = await context.Turns.AcquireAsync(ct);
         try
         {
+            // After an upgrade of the engine, it could inherit too low a limit, and that of a container cannot be changed.
+            if (
+                !exited.HasOpenFileLimit
+                && _restarter.IsAnswered(_desired)
+                && await context.FindOpenFileLimitAsync(ct) is not null
+            )
+            {
+                LogNotRestarted(_desired.ContainerName, "It has no limit of open files, which this engine needs.");
+                return RestartAction.Replace;
+            }
+
             if (!await _restarter.TryPrepareAsync(_desired, ct) || !IsActive)
                 return RestartAction.Wait;
             _isStale = true;

@@ -89,4 +89,8 @@ internal sealed record TaskRunnerContext(
 
     /// <summary>Calls back when the process with a PID has ended.</summary>
     public Action<int, Action> WhenProcessEnds { get; init; } = static (_, _) => { };
+
+    /// <inheritdoc cref="EngineHostSettings.FindOpenFileLimit"/>
+    public async Task<long?> FindOpenFileLimitAsync(CancellationToken ct) =>
+        new EngineHostSettings().FindOpenFileLimit(EngineInfo ??= await Engine.GetInfoAsync(ct));
 }

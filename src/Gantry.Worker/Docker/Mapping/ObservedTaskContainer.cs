@@ -47,6 +47,9 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
     /// </summary>
     public bool SharesNetwork { get; init; }
 
+    /// <summary>Whether the container was created with a limit of open files. Otherwise it inherits one at each start.</summary>
+    public bool HasOpenFileLimit { get; init; }
+
     public static ObservedTaskContainer From(ContainerDetails details)
     {
         var state = details.State;
@@ -82,6 +85,8 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
             SharesNetwork =
                 details.HostConfig.NetworkMode is { } mode
                 && (mode == "host" || mode.StartsWith("container:", StringComparison.Ordinal)),
+            HasOpenFileLimit =
+                details.HostConfig.Ulimits?.Any(limit => limit.Name == EngineHostSettings.OpenFiles) == true,
         };
     }
 
