@@ -293,7 +293,7 @@ internal sealed partial class TaskRunner(
         using var turn = await context.Turns.AcquireAsync(ct);
         try
         {
-            // After an upgrade of the engine, it could inherit too low a limit, and that of a container cannot be changed.
+            // A container of an older engine may now inherit too few open files. Only a new container can get a limit.
             if (
                 !exited.HasOpenFileLimit
                 && _restarter.IsAnswered(_desired)
