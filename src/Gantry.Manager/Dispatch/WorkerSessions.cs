@@ -86,7 +86,8 @@ internal sealed class WorkerSessions(
         var node = await nodeUpdater.RegisterAsync(hello, ct);
         heartbeats.RecordStart(hello.NodeId);
         var state = store.Current;
-        var (addresses, promotion) = _announced[node.Id] = new AnnouncedManagers(managers(), FindPromotion(node.Id));
+        var (addresses, promotion) = (managers(), FindPromotion(node.Id));
+        _announced[node.Id] = new AnnouncedManagers(addresses.ToHashSet(), promotion);
         return new WorkerHelloResponse(
             Math.Min(hello.MaxVersion, WorkerProtocolVersion.Newest),
             state.Settings.ClusterId.ToString(),
@@ -296,6 +297,14 @@ internal sealed class WorkerSessions(
         }
     }
 
+    /// <summary>Finds a node that is in contact, but has not stored the address of this manager yet.</summary>
+    /// <remarks>A worker stores the addresses before it asks for its assignments.</remarks>
+    public Node? FindUnawareNode(string manager) =>
+        store.Current.Nodes.FirstOrDefault(node =>
+            node is { State: NodeState.Ready or NodeState.EngineDown, HasNoWorker: false }
+            && _connections.GetValueOrDefault(node.Id)?.Announced?.Addresses.Contains(manager) is not true
+        );
+
     // A node stays ready while its worker connects again, after a change of the leader or a broken connection.
     private async Task WaitForConnectionAsync(NodeId node, CancellationToken ct)
     {
@@ -327,7 +336,7 @@ internal sealed class WorkerSessions(
 
     private bool IsOutdated(NodeId node, AnnouncedManagers? announced) =>
         announced is not null
-        && (announced.Promotion != FindPromotion(node) || !announced.Addresses.SequenceEqual(managers()));
+        && (announced.Promotion != FindPromotion(node) || !announced.Addresses.SetEquals(managers()));
 
     private string? FindPromotion(NodeId node) =>
         store.Current.FindMember(node) is { Phase: ManagerPhase.Joining } member ? member.Id : null;

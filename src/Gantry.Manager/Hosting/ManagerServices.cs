@@ -8,6 +8,7 @@ using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Manager.Transport.OpenApi;
+using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 using Gantry.Wire;
 using Microsoft.Extensions.DependencyInjection;
@@ -96,6 +97,9 @@ internal static class ManagerServices
             ))
             .AddSingleton<IManagerClient>(provider => provider.GetRequiredService<WorkerSessions>())
             .AddSingleton(provider => provider.GetRequiredService<WorkerSessions>().NodeClient)
+            .AddSingleton<Func<string, Node?>>(provider =>
+                provider.GetRequiredService<WorkerSessions>().FindUnawareNode
+            )
             .AddSingleton<LeaderLoop, NodeFailureDetector>()
             .AddSingleton<LeaderLoop, ResourceUsageRecorder>()
             .AddSingleton<LeaderLoop, CaRotationLoop>();

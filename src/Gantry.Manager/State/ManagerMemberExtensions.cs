@@ -18,9 +18,13 @@ internal static class ManagerMemberExtensions
 
         public SharedKeyFiles? FindSharedKeys() => state.FindByName<SharedKeyFiles>(SharedKeyFiles.Name);
 
-        /// <summary>Returns the addresses of the managers that can lead; none for a single manager.</summary>
-        public List<string> GetManagerAddresses() =>
-            [.. state.GetMembers().Where(m => m.Phase != ManagerPhase.Joining).Select(m => m.Address).OfType<string>()];
+        /// <summary>Returns the addresses of the managers that can lead, and then those of the joining ones.</summary>
+        /// <param name="own">The address of this manager. A single manager has no record.</param>
+        public List<string> GetManagerAddresses(string own)
+        {
+            var byJoining = state.GetMembers().ToLookup(m => m.Phase == ManagerPhase.Joining, m => m.Address);
+            return [.. byJoining[false].DefaultIfEmpty(own).Concat(byJoining[true]).OfType<string>()];
+        }
     }
 
     extension(Transaction tx)

@@ -135,8 +135,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
     public IManagerClient CreateInProcessClient() =>
         new InProcessManagerClient(GetService<WorkerSessions>()) { Stopping = _control.Stopping };
 
-    public IReadOnlyList<string> ListManagers() =>
-        Store.Current.GetManagerAddresses() is { Count: > 0 } addresses ? addresses : [_node.Settings.ManagerAddress];
+    public IReadOnlyList<string> ListManagers() => Store.Current.GetManagerAddresses(_node.Settings.ManagerAddress);
 
     /// <summary>Starts the loops, and takes over the requests.</summary>
     public async Task StartAsync(CancellationToken ct)

@@ -26,6 +26,24 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    public async Task All_nodes_find_the_new_managers_if_the_old_ones_are_lost_right_after_a_promotion()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 6, managers: 2);
+
+        // Nodes hear of a change of the managers with their next heartbeat.
+        await cluster.RunAsync(
+            "cluster update --heartbeat 9s --suspect-after 20s --down-after 30s --restart-grace 30s"
+        );
+        await cluster.RunAsync("node promote three four five");
+        cluster["one"].PowerOff();
+        cluster["two"].PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(60));
+
+        var ready = (await cluster.ListAsync<NodeItem>("node ls")).Where(node => node.State == NodeState.Ready);
+        Assert.Equal(["five", "four", "six", "three"], ready.Select(node => node.Name).Order());
+    }
+
+    [Fact]
     public async Task A_worker_that_reaches_only_one_follower_keeps_its_tasks_and_follows_a_change_of_the_leader()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 4, managers: 3);
@@ -198,6 +216,20 @@ public sealed class FailoverTests
         var refused = await cluster.RunAsync("node promote two three", ExitCode.Error);
 
         Assert.Contains($"shop_web publishes port {port}", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_promotion_names_the_ready_node_that_it_waits_for_and_succeeds_once_that_is_down()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.RunAsync("cluster update --suspect-after 170s --down-after 3m --restart-grace 3m");
+        cluster["three"].PowerOff();
+
+        var failed = await cluster.RunAsync("node promote two", ExitCode.Error);
+
+        Assert.Contains("Node three did not receive its address", failed.Error, StringComparison.Ordinal);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(190));
+        await cluster.RunAsync("node promote two");
     }
 
     [Fact]

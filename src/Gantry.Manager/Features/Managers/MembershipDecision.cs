@@ -16,11 +16,11 @@ internal static class MembershipDecision
     private static readonly TimeSpan FailureRetention = TimeSpan.FromMinutes(10);
 
     /// <summary>Records the promotions and demotions that have ended.</summary>
-    /// <param name="findProblem">Returns what a node has reported about its etcd member.</param>
+    /// <param name="describeTimeout">Says why the promotion of a member has not completed.</param>
     public static void RecordProgress(
         Transaction tx,
         IReadOnlyList<EtcdPeer> peers,
-        Func<NodeId, string?> findProblem,
+        Func<ManagerMember, string> describeTimeout,
         DateTimeOffset now
     )
     {
@@ -33,7 +33,7 @@ internal static class MembershipDecision
                     RecordRole(tx, member, ManagerEventType.Joined, "is now a manager.", now);
                     break;
                 case (ManagerPhase.Joining, _) when now - member.RequestedAt > JoinTimeout:
-                    Fail(tx, member, DescribeTimeout(member, findProblem(member.NodeId)), now);
+                    Fail(tx, member, describeTimeout(member), now);
                     break;
                 case (ManagerPhase.Leaving, null):
                     tx.Remove(member);
@@ -105,11 +105,6 @@ internal static class MembershipDecision
             .Select(m => new MembershipStep(MembershipAction.AddLearner, m, PeerId: 0))
             .FirstOrDefault();
     }
-
-    private static string DescribeTimeout(ManagerMember member, string? reported) =>
-        member.PeerUrl is null
-            ? "Its worker did not respond. Check that it runs the same version of Gantry as the leader."
-            : $"It did not get a copy of the state in time. Check that all managers can reach each other's peer port, such as {member.PeerUrl}. {member.Problem ?? reported}".Trim();
 
     private static void RecordRole(
         Transaction tx,

@@ -4,18 +4,22 @@ using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;
+using Gantry.Model.Ids;
 using Gantry.Model.Managers;
+using Gantry.Model.Nodes;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Managers;
 
 /// <summary>Makes the members of etcd match the managers in the store, one change at a time.</summary>
+/// <param name="findUnawareNode">Finds a connected node that has not stored this address of a manager.</param>
 internal sealed class MembershipLoop(
     StateStore store,
     ServerRuntimeStatus server,
     TimeProvider time,
     LocalManager local,
     ManagerHealthTracker health,
+    Func<string, Node?> findUnawareNode,
     ILogger<MembershipLoop> log
 ) : LeaderLoop(time, log)
 {
@@ -82,21 +86,15 @@ internal sealed class MembershipLoop(
     private async Task AdvanceAsync(CancellationToken ct)
     {
         var peers = local.Etcd is null
-            ? MembershipDecision.InferPeers(store.Current.GetMembers(), server.NodeId(), health.IsReachable)
+            ? MembershipDecision.InferPeers(store.Current.GetMembers(), server.NodeId(), IsReachable)
             : await local.Etcd.ListPeersAsync(ct);
         await store.UpdateAsync(
-            tx =>
-                MembershipDecision.RecordProgress(
-                    tx,
-                    peers,
-                    node => health.FindPing(node)?.Etcd.Problem,
-                    Time.GetUtcNow()
-                ),
+            tx => MembershipDecision.RecordProgress(tx, peers, DescribeTimeout, Time.GetUtcNow()),
             ct
         );
         if (
             local.Etcd is not { } etcd
-            || MembershipDecision.FindNextStep(store.Current.GetMembers(), peers, server.NodeId(), health.IsReachable)
+            || MembershipDecision.FindNextStep(store.Current.GetMembers(), peers, server.NodeId(), IsReachable)
                 is not { } step
         )
             return;
@@ -127,6 +125,23 @@ internal sealed class MembershipLoop(
             },
             ct
         );
+    }
+
+    // A manager must not be able to lead before the nodes can find it: those that they know may fail at any moment.
+    private bool IsReachable(NodeId node) =>
+        health.IsReachable(node) && FindUnawareNode(store.Current.FindMember(node)) is null;
+
+    private Node? FindUnawareNode(ManagerMember? member) =>
+        member is { Phase: ManagerPhase.Joining, Address: { } address } ? findUnawareNode(address) : null;
+
+    private string DescribeTimeout(ManagerMember member)
+    {
+        if (member.PeerUrl is null)
+            return "Its worker did not respond. Check that it runs the same version of Gantry as the leader.";
+        if (FindUnawareNode(member) is { } unaware)
+            return $"Node {unaware.Name} did not receive its address. Check the log of that node, and try again.";
+        var problem = member.Problem ?? health.FindPing(member.NodeId)?.Etcd.Problem;
+        return $"It did not get a copy of the state in time. Check that all managers can reach each other's peer port, such as {member.PeerUrl}. {problem}".Trim();
     }
 
     // A learner behind NAT catches up over connections that it opens itself, but would fail as a voter.

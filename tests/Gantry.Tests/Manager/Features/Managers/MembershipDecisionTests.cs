@@ -53,7 +53,7 @@ public sealed class MembershipDecisionTests
         tx.Put(late);
         EtcdPeer[] peers = [ToPeer(_leader), ToPeer(late) with { IsLearner = isLearner }];
 
-        MembershipDecision.RecordProgress(tx, peers, _ => null, Start + (2 * MembershipDecision.JoinTimeout));
+        MembershipDecision.RecordProgress(tx, peers, _ => "", Start + (2 * MembershipDecision.JoinTimeout));
 
         Assert.Equal(expected, tx.State.GetAll<ManagerMember>().Single().Phase);
         Assert.Equal(isLearner ? MembershipAction.Remove : null, Decide([.. tx.State.GetMembers()], peers)?.Action);
