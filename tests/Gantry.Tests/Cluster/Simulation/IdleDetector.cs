@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Tests.Cluster.Simulation;
 
@@ -44,7 +43,7 @@ internal sealed class IdleDetector : IDisposable
 
     private readonly string _self = $"{ThreadsFolder}/{Path.GetFileName(new FileInfo("/proc/thread-self").LinkTarget)}";
     private readonly Dictionary<string, string> _names = [];
-    private readonly Dictionary<string, SafeFileHandle> _states = [];
+    private readonly Dictionary<string, ThreadProbe> _probes = [];
     private string[] _threads = Directory.GetDirectories(ThreadsFolder);
 
     /// <summary>Blocks. Call it on the thread that has created this object, which must not be one of the pool.</summary>
@@ -90,8 +89,8 @@ internal sealed class IdleDetector : IDisposable
 
     public void Dispose()
     {
-        foreach (var state in _states.Values)
-            state.Dispose();
+        foreach (var probe in _probes.Values)
+            probe.Dispose();
     }
 
     [DllImport("libc", EntryPoint = "usleep")]
@@ -167,7 +166,7 @@ internal sealed class IdleDetector : IDisposable
     // A new thread has the name of its creator at first, so names are read only while the process is idle.
     private void ReadNewNames()
     {
-        foreach (var thread in _states.Keys.Where(thread => !_names.ContainsKey(thread)))
+        foreach (var thread in _probes.Keys.Where(thread => !_names.ContainsKey(thread)))
         {
             try
             {
@@ -181,22 +180,18 @@ internal sealed class IdleDetector : IDisposable
         }
     }
 
-    // source: proc_pid_stat(5), "PID (NAME) STATE …"
     private bool IsAsleep(string thread)
     {
         try
         {
-            if (!_states.TryGetValue(thread, out var state))
-                _states[thread] = state = File.OpenHandle($"{thread}/stat");
-            Span<byte> line = stackalloc byte[48];
-            RandomAccess.Read(state, line, fileOffset: 0);
-
-            return line[line.LastIndexOf((byte)')') + 2] == 'S';
+            if (!_probes.TryGetValue(thread, out var probe))
+                _probes[thread] = probe = new ThreadProbe(thread);
+            return probe.IsAsleep();
         }
         catch (IOException)
         {
             // The thread has just ended.
-            _states.Remove(thread, out var ended);
+            _probes.Remove(thread, out var ended);
             ended?.Dispose();
             _threads = Directory.GetDirectories(ThreadsFolder);
             return false;
