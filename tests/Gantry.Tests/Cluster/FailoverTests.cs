@@ -227,7 +227,11 @@ public sealed class FailoverTests
 
         var failed = await cluster.RunAsync("node promote two", ExitCode.Error);
 
-        Assert.Contains("Node three did not receive its address", failed.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "Node three did not receive the address of the new manager",
+            failed.Error,
+            StringComparison.Ordinal
+        );
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(190));
         await cluster.RunAsync("node promote two");
     }

@@ -139,7 +139,7 @@ internal sealed class MembershipLoop(
         if (member.PeerUrl is null)
             return "Its worker did not respond. Check that it runs the same version of Gantry as the leader.";
         if (FindUnawareNode(member) is { } unaware)
-            return $"Node {unaware.Name} did not receive its address. Check the log of that node, and try again.";
+            return $"Node {unaware.Name} did not receive the address of the new manager. Check the log of {unaware.Name}, and try again.";
         var problem = member.Problem ?? health.FindPing(member.NodeId)?.Etcd.Problem;
         return $"It did not get a copy of the state in time. Check that all managers can reach each other's peer port, such as {member.PeerUrl}. {problem}".Trim();
     }
