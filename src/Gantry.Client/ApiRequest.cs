@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using Gantry.Model.Api;
+using Gantry.Model.Networks;
 using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Client;
@@ -36,11 +37,7 @@ public abstract record ApiRequest(HttpMethod Method, string Path)
         if (Path.Contains('{'))
             throw new InvalidOperationException($"{Method} {Path} needs a name. Pass it to Bind().");
         // The path is sent unchanged, because access keys sign it.
-        var url = new Uri(
-            origin + Path,
-            new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = !OperatingSystem.IsBrowser() }
-        );
-        var message = new HttpRequestMessage(Method, url);
+        var message = new HttpRequestMessage(Method, VerbatimUri.Create(origin, Path));
         if (Body is not null)
             message.Content = new ByteArrayContent(Body) { Headers = { ContentType = new("application/json") } };
         foreach (var (name, value) in Headers)

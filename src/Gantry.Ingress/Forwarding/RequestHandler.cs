@@ -170,7 +170,7 @@ internal sealed class RequestHandler(
     {
         if (
             rule.RedirectRegex is { } regex
-            && $"{request.Scheme}://{request.Host}{RequestTarget.FromRequest(request.HttpContext)}" is var url
+            && $"{request.Scheme}://{request.Headers.Host}{RequestTarget.FromRequest(request.HttpContext)}" is var url
             && RequestTarget.Replace(url, regex) is var replaced
             && replaced != url
         )

@@ -1,5 +1,6 @@
 using System.Net;
 using Gantry.Ingress.Routing;
+using Gantry.Model.Networks;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
@@ -15,11 +16,6 @@ namespace Gantry.Ingress.Forwarding;
 internal sealed class RequestTransform(ServiceRoute route, Destination destination, CancellationTokenSource? timeoutCts)
     : HttpTransformer
 {
-    private static readonly UriCreationOptions VerbatimUriOptions = new()
-    {
-        DangerousDisablePathAndQueryCanonicalization = true,
-    };
-
     /// <summary>
     /// Returns the name of the sticky-session cookie. Each service has its own, since several may share a host.
     /// </summary>
@@ -34,10 +30,7 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
     {
         await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
         var target = RequestTarget.FromRequest(httpContext).Rewrite(route);
-        proxyRequest.RequestUri = new Uri(
-            string.Concat(destinationPrefix, target.Path.AsSpan(1), target.Query),
-            in VerbatimUriOptions
-        );
+        proxyRequest.RequestUri = VerbatimUri.Create(destinationPrefix.TrimEnd('/'), target.ToString());
 
         // YARP drops Upgrade-Insecure-Requests (findings/yarp-drops-upgrade-insecure-requests.sh).
         var headers = httpContext.Request.Headers;

@@ -1,15 +1,15 @@
-using System.Buffers;
 using System.Text;
 using System.Text.RegularExpressions;
 using Gantry.Model.Ingress;
+using Gantry.Model.Networks;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Gantry.Ingress.Routing;
 
 /// <summary>
-/// The path and query of a request as the client wrote them. <see cref="HttpRequest.Path"/> is decoded, which cannot be
-/// undone.
+/// The path and query of a request as the client wrote them, in visible ASCII. <see cref="HttpRequest.Path"/> is
+/// decoded, which cannot be undone.
 /// </summary>
 /// <param name="Query">The query including its question mark, or an empty string.</param>
 internal readonly record struct RequestTarget(string Path, string Query)
@@ -17,20 +17,17 @@ internal readonly record struct RequestTarget(string Path, string Query)
     /// <summary>Patterns come from deployers, but paths are untrusted input.</summary>
     private static readonly TimeSpan MatchTimeout = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Visible ASCII, except what some servers take for the end of the path or of a segment.</summary>
-    private static readonly SearchValues<char> PathCharacters = SearchValues.Create([
-        .. Enumerable.Range('!', '~' - ' ').Select(c => (char)c).Except("\\#?"),
-    ]);
-
     /// <summary>Whether servers may disagree about which resource the path names.</summary>
     public bool IsAmbiguous =>
-        Path.AsSpan().ContainsAny(@"%;\")
+        Path.AsSpan().ContainsAny("%;")
         || Path.Contains("//", StringComparison.Ordinal)
         || Path.Contains("/.", StringComparison.Ordinal);
 
     public static RequestTarget FromRequest(HttpContext http)
     {
-        var target = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
+        // The listeners decode each byte as one character.
+        var raw = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
+        var target = VerbatimUri.EscapeTarget(raw, Encoding.Latin1);
         var end = target.IndexOf('?', StringComparison.Ordinal) is >= 0 and var mark ? mark : target.Length;
         var path = target[..end];
 
@@ -62,19 +59,12 @@ internal readonly record struct RequestTarget(string Path, string Query)
             path = EnsureRooted(RemovePrefix(path, route.Prefix));
         if (route.Rule.Replace is { } rule)
             path = EnsureRooted(Replace(path, rule));
-        return this with { Path = Escape(path) };
+        return this with { Path = VerbatimUri.EscapePath(path) };
     }
 
     public override string ToString() => Path + Query;
 
     private static string EnsureRooted(string path) => path.StartsWith('/') ? path : $"/{path}";
-
-    private static string Escape(string path) =>
-        !path.AsSpan().ContainsAnyExcept(PathCharacters)
-            ? path
-            : string.Concat(
-                Encoding.UTF8.GetBytes(path).Select(b => PathCharacters.Contains((char)b) ? $"{(char)b}" : $"%{b:X2}")
-            );
 
     // Any byte of the prefix may be encoded. Kestrel leaves an encoded slash as it is.
     private static string RemovePrefix(string path, string prefix)

@@ -2,6 +2,7 @@ using System.Net;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Transport;
 using Gantry.Model.Managers;
+using Gantry.Model.Networks;
 using Gantry.Worker.Session.Https;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -116,12 +117,14 @@ internal sealed class LeaderProxy(IHttpForwarder forwarder, HttpsManagerClient n
                 RouteAccessCheck.GetClientAddress(httpContext)
             );
 
-            // Access keys sign the path and the query as the client has sent them.
-            proxyRequest.RequestUri = new Uri(
-                $"{destinationPrefix}{httpContext.Request.Path.ToUriComponent()}{httpContext.Request.QueryString}",
-                new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }
-            );
+            proxyRequest.RequestUri = VerbatimUri.Create(destinationPrefix, GetTarget(httpContext));
         }
+
+        // Access keys sign the target as the client has sent it. A gRPC call has only the path that Gantry gave it.
+        private static string GetTarget(HttpContext http) =>
+            http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget is ['/', ..] sent
+                ? sent
+                : $"{http.Request.Path.ToUriComponent()}{http.Request.QueryString}";
 
         public override async ValueTask<bool> TransformResponseAsync(
             HttpContext httpContext,

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
+using Gantry.Model.Networks;
 
 namespace Gantry.ClusterTests.Ingress;
 
@@ -53,10 +54,7 @@ internal sealed class ExchangeRun(Exchange exchange)
 
     private HttpRequestMessage CreateRequest(string origin)
     {
-        var url = new Uri(
-            origin + exchange.Target,
-            new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }
-        );
+        var url = VerbatimUri.Create(origin, exchange.Target);
         var request = new HttpRequestMessage(new HttpMethod(exchange.Method), url)
         {
             Version = exchange.IsHttp2 ? HttpVersion.Version20 : HttpVersion.Version11,

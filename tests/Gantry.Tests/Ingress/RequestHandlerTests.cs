@@ -133,6 +133,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     [InlineData("/api/a%2Fb", "/a%2Fb")]
     [InlineData("/api/%25/%E2%82%AC", "/%25/%E2%82%AC")]
     [InlineData("/api", "/")]
+    [InlineData("/a?b=c#d", "/a?b=c%23d")]
     [InlineData("/api/x/%2E%2E/y", "/y")]
     [InlineData("/api/a\\..\\b%2F", "/a%5C..%5Cb%2F")]
     public async Task A_task_gets_the_path_as_the_client_encoded_it(string path, string expected)
