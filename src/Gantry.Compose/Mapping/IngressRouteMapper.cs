@@ -10,6 +10,8 @@ namespace Gantry.Compose.Mapping;
 /// <summary>Maps <c>x-gantry.ingress</c> of a service: a host alone, or routes.</summary>
 internal static class IngressRouteMapper
 {
+    public const string Https = "https";
+
     public static readonly Dictionary<string, LoadBalancingPolicy> Policies = new()
     {
         ["round_robin"] = LoadBalancingPolicy.RoundRobin,
@@ -21,7 +23,12 @@ internal static class IngressRouteMapper
 
     private static readonly Dictionary<string, bool> PlainHttp = new() { ["redirect"] = false, ["serve"] = true };
 
-    private static readonly Dictionary<string, bool> Protocols = new() { ["http"] = false, ["h2c"] = true };
+    private static readonly Dictionary<string, bool> Protocols = new()
+    {
+        ["http"] = false,
+        ["h2c"] = true,
+        [Https] = false,
+    };
 
     public static readonly Dictionary<char, TimeSpan> Periods = new()
     {
@@ -60,7 +67,18 @@ internal static class IngressRouteMapper
         new Dictionary<string, Action<ImmutableRecordBuilder<ForwardAuthPolicy>, YamlValue>>
         {
             ["address"] = static (d, v) => d.Value = d.Value with { Address = v.ReadNonEmptyString() ?? "" },
+            ["copy_cookies"] = static (d, v) => d.Value = d.Value with { CopyCookies = [.. v.ReadStringList()] },
             ["copy_headers"] = static (d, v) => d.Value = d.Value with { CopyHeaders = [.. v.ReadStringList()] },
+        }
+    );
+
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BackendTlsPolicy>> BackendTlsTable = new(
+        "services.*.x-gantry.ingress[].backend_tls",
+        new Dictionary<string, Action<ImmutableRecordBuilder<BackendTlsPolicy>, YamlValue>>
+        {
+            ["ca"] = static (d, v) => d.Value = d.Value with { Ca = v.ReadNonEmptyString() },
+            ["server_name"] = static (d, v) => d.Value = d.Value with { ServerName = v.ReadNonEmptyString() },
+            ["verify"] = static (d, v) => d.Value = d.Value with { SkipsVerification = v.ReadBool() is false },
         }
     );
 
@@ -68,6 +86,7 @@ internal static class IngressRouteMapper
         "services.*.x-gantry.ingress[].timeouts",
         new Dictionary<string, Action<ImmutableRecordBuilder<IngressRoute>, YamlValue>>
         {
+            ["connect"] = static (d, v) => d.Value = d.Value with { ConnectTimeout = v.ReadDuration() ?? default },
             ["idle"] = static (d, v) => d.Value = d.Value with { IdleTimeout = v.ReadDuration() ?? default },
             ["response"] = static (d, v) => d.Value = d.Value with { ResponseTimeout = v.ReadDuration() ?? default },
         }
@@ -78,6 +97,7 @@ internal static class IngressRouteMapper
         new Dictionary<string, Action<ImmutableRecordBuilder<IngressRoute>, YamlValue>>
         {
             ["allow"] = static (d, v) => d.Value = d.Value with { Allow = [.. ReadRanges(v)] },
+            ["backend_tls"] = static (d, v) => d.Value = d.Value with { BackendTls = ReadBackendTls(v) },
             ["basic_auth"] = static (d, v) => d.Value = d.Value with { BasicAuth = v.ReadNonEmptyString() },
             ["basic_auth_users"] = static (d, v) => d.Value = d.Value with { BasicAuthUsers = ReadUsers(v) },
             ["compress"] = static (d, v) => d.Value = d.Value with { Compresses = v.ReadBool() ?? false },
@@ -106,6 +126,7 @@ internal static class IngressRouteMapper
             ["redirect_regex"] = static (d, v) =>
                 d.Value = d.Value with { RedirectRegex = ReadReplacement(v, RedirectRegexTable) },
             ["replace"] = static (d, v) => d.Value = d.Value with { Replace = ReadReplacement(v, ReplaceTable) },
+            ["retry"] = static (d, v) => d.Value = d.Value with { NeverRepeats = v.ReadBool() is false },
             ["sticky"] = static (d, v) => d.Value = d.Value with { IsSticky = v.ReadBool() ?? false },
             ["strip_prefix"] = static (d, v) => d.Value = d.Value with { StripsPrefix = v.ReadBool() ?? false },
             ["tls"] = static (d, v) =>
@@ -134,6 +155,7 @@ internal static class IngressRouteMapper
                 );
             if (builder.Value is { RateBurst: > 0, RateLimit: null })
                 item.ReportError("no_effect", $"{item.Path} has rate_burst without rate_limit.", "Add `rate_limit:`.");
+            ValidateProtocol(item, builder.Value);
             service.Ingress.Add((builder.Value, item));
         }
     }
@@ -179,16 +201,40 @@ internal static class IngressRouteMapper
         return [.. routes.Select(r => CompleteRoute(r.Route, service, ports.FirstOrDefault()))];
     }
 
-    // Secrets of the stack are known by their names in the file.
     private static IngressRoute CompleteRoute(IngressRoute route, ServiceDeclaration service, int port) =>
         route with
         {
             Port = route.Port == 0 ? port : route.Port,
-            BasicAuth =
-                route.BasicAuth is { } secret && service.Scope.DeclaredSecrets.TryGetValue(secret, out var declared)
-                    ? declared.Name
-                    : route.BasicAuth,
+            BasicAuth = GetFullSecretName(route.BasicAuth, service),
+            BackendTls = route.BackendTls is { } tls ? tls with { Ca = GetFullSecretName(tls.Ca, service) } : null,
         };
+
+    // Secrets of the stack are known by their names in the file.
+    private static string? GetFullSecretName(string? name, ServiceDeclaration service) =>
+        name is not null && service.Scope.DeclaredSecrets.TryGetValue(name, out var declared) ? declared.Name : name;
+
+    // Most containers have a certificate that nobody trusts, so every request would fail with a default.
+    private static void ValidateProtocol(YamlValue item, IngressRoute route)
+    {
+        var isHttps = item.Node is YamlNode.Mapping mapping && mapping["protocol"] is YamlNode.Scalar { Text: Https };
+        if (isHttps && route.BackendTls is null)
+            item.ReportError(
+                "bad_tls",
+                $"{item.Path} has `protocol: https`, but does not say how to verify the container's certificate.",
+                "Add `backend_tls: {ca: SECRET}`, or `backend_tls: {verify: false}` to accept any certificate."
+            );
+        if (!isHttps && route.BackendTls is not null)
+            item.ReportError("no_effect", $"{item.Path} has backend_tls without HTTPS.", "Add `protocol: https`.");
+    }
+
+    private static BackendTlsPolicy ReadBackendTls(YamlValue value)
+    {
+        var builder = new ImmutableRecordBuilder<BackendTlsPolicy>(new BackendTlsPolicy());
+        BackendTlsTable.Read(value, builder);
+        if (builder.Value is { Ca: not null, SkipsVerification: true })
+            value.ReportError("conflict", $"{value.Path} has both ca and `verify: false`.", "Remove one of them.");
+        return builder.Value;
+    }
 
     private static IEnumerable<string> ReadHosts(YamlValue value)
     {

@@ -45,6 +45,7 @@ internal static class SupportedComposeKeys
         StandbyPolicyMapper.Table,
         ImageUpdatePolicyMapper.Table,
         IngressRouteMapper.Table,
+        IngressRouteMapper.BackendTlsTable,
         IngressRouteMapper.ForwardAuthTable,
         IngressRouteMapper.HeadersTable,
         IngressRouteMapper.HealthTable,

@@ -18,23 +18,12 @@ internal static class IngressRouteWriter
 
     private static JsonObject AddAccessRules(JsonObject tree, IngressRoute route, StackSpec stack) =>
         tree.Add("allow", route.Allow.Count > 0, () => WriteTexts(route.Allow))
-            .Add("basic_auth", route.BasicAuth is not null, () =>
-                WriteText(
-                    stack.Secrets.Any(s => s.Name == route.BasicAuth)
-                        ? GetSecretKey(route.BasicAuth!, stack)
-                        : route.BasicAuth!
-                )
-            )
+            .Add("backend_tls", route.BackendTls is not null, () => ToJson(route.BackendTls!, stack))
+            .Add("basic_auth", route.BasicAuth is not null, () => WriteSecretName(route.BasicAuth!, stack))
             .Add("basic_auth_users", route.BasicAuthUsers is not null, () => WriteTexts(route.BasicAuthUsers!))
             .Add("compress", route.Compresses, () => true)
             .Add("cors_origins", route.CorsOrigins.Count > 0, () => WriteTexts(route.CorsOrigins))
-            .Add("forward_auth", route.ForwardAuth is not null, () =>
-                new JsonObject
-                {
-                    ["address"] = WriteText(route.ForwardAuth!.Address),
-                    ["copy_headers"] = WriteTexts(route.ForwardAuth.CopyHeaders),
-                }
-            )
+            .Add("forward_auth", route.ForwardAuth is not null, () => ToJson(route.ForwardAuth!))
             .Add("deny", route.Deny.Count > 0, () => WriteTexts(route.Deny))
             .Add("maintenance", route.Maintenance is not null, () => WriteText(route.Maintenance!))
             .Add("max_body_size", route.MaxBodyBytes > 0, () => WriteBytes(route.MaxBodyBytes))
@@ -47,6 +36,7 @@ internal static class IngressRouteWriter
             .Add("request", route.RequestHeaders.Count > 0, () => WriteTexts(route.RequestHeaders))
             .Add("response", route.ResponseHeaders.Count > 0, () => WriteTexts(route.ResponseHeaders));
         var timeouts = new JsonObject()
+            .Add("connect", route.ConnectTimeout > TimeSpan.Zero, () => WriteDuration(route.ConnectTimeout))
             .Add("idle", route.IdleTimeout > TimeSpan.Zero, () => WriteDuration(route.IdleTimeout))
             .Add("response", route.ResponseTimeout > TimeSpan.Zero, () => WriteDuration(route.ResponseTimeout));
         return tree.Add("headers", headers.Count > 0, () => headers)
@@ -61,14 +51,32 @@ internal static class IngressRouteWriter
                 IngressRouteMapper.Policies.First(p => p.Value == route.Policy).Key
             )
             .Add("protocol", route.IsH2c, () => "h2c")
+            .Add("protocol", route.BackendTls is not null, () => IngressRouteMapper.Https)
             .Add("redirect", route.RedirectTo is not null, () => WriteText(route.RedirectTo!))
             .Add("redirect_permanent", route.IsPermanent, () => true)
             .Add("redirect_regex", route.RedirectRegex is not null, () => ToJson(route.RedirectRegex!))
             .Add("replace", route.Replace is not null, () => ToJson(route.Replace!))
+            .Add("retry", route.NeverRepeats, () => false)
             .Add("sticky", route.IsSticky, () => true)
             .Add("strip_prefix", route.StripsPrefix, () => true)
             .Add("timeouts", timeouts.Count > 0, () => timeouts);
     }
+
+    private static JsonObject ToJson(BackendTlsPolicy tls, StackSpec stack) =>
+        new JsonObject()
+            .Add("ca", tls.Ca is not null, () => WriteSecretName(tls.Ca!, stack))
+            .Add("server_name", tls.ServerName is not null, () => WriteText(tls.ServerName!))
+            .Add("verify", tls.Ca is null, () => !tls.SkipsVerification);
+
+    private static JsonObject ToJson(ForwardAuthPolicy policy) =>
+        new JsonObject
+        {
+            ["address"] = WriteText(policy.Address),
+            ["copy_headers"] = WriteTexts(policy.CopyHeaders),
+        }.Add("copy_cookies", policy.CopyCookies is not null, () => WriteTexts(policy.CopyCookies!));
+
+    private static JsonNode WriteSecretName(string name, StackSpec stack) =>
+        WriteText(stack.Secrets.Any(s => s.Name == name) ? GetSecretKey(name, stack) : name);
 
     private static JsonObject ToJson(PathRewriteRule rule) =>
         new() { ["pattern"] = WriteText(rule.Pattern), ["with"] = WriteText(rule.With) };

@@ -46,28 +46,21 @@ internal sealed class ForwardAuthCheck(TimeProvider time)
     private async Task<bool> AuthorizeAsync(HttpContext http, ServiceRoute route, ForwardAuthPolicy policy)
     {
         var address = new Uri(policy.Address);
-        if (route.AuthUpstream is not { } upstream)
+        if (route.AuthUpstream is null)
             return await AuthorizeAsync(http, policy, HttpsClient, address);
-        for (
-            var tried = new List<Destination>();
-            upstream.Choose(client: null, preferred: null, tried) is { } destination;
-            tried.Add(destination)
-        )
+        var attempts = RequestAttempts.ForAuthentication(http, route, time);
+        while (attempts.BeginNext() is { } destination)
         {
-            if (!destination.TryBegin())
-                continue;
             try
             {
-                return await AuthorizeAsync(
-                    http,
-                    policy,
-                    destination.Client,
-                    new Uri(destination.Prefix + address.PathAndQuery[1..])
-                );
+                var url = new Uri(destination.Origin + address.PathAndQuery);
+                return await AuthorizeAsync(http, policy, destination.Client, url);
             }
-            catch (HttpRequestException ex) when (ex.HttpRequestError == HttpRequestError.ConnectionError)
+            catch (HttpRequestException ex) when (!http.Response.HasStarted)
             {
-                destination.MarkFailing(ex);
+                if (!attempts.TryContinue(destination, destination.RecordFailure(ex)))
+                    throw;
+                http.Response.Clear();
             }
             finally
             {
@@ -76,7 +69,7 @@ internal sealed class ForwardAuthCheck(TimeProvider time)
         }
 
         throw new HttpRequestException(
-            $"No task of a service {address.Host} on a network of {route.Upstream.Service} accepts connections."
+            $"No task of a service {address.Host} on a network of {route.Upstream.Service} has answered."
         );
     }
 
@@ -95,6 +88,7 @@ internal sealed class ForwardAuthCheck(TimeProvider time)
         if (response.IsSuccessStatusCode)
         {
             CopyIdentity(response, policy, http.Request.Headers);
+            CopyCookies(response, policy, http.Response);
             return true;
         }
 
@@ -118,6 +112,22 @@ internal sealed class ForwardAuthCheck(TimeProvider time)
             $"{RequestTarget.FromRequest(http)}"
         );
         return request;
+    }
+
+    // They are added last, because each attempt to reach a task begins with an empty response.
+    private static void CopyCookies(HttpResponseMessage response, ForwardAuthPolicy policy, HttpResponse toClient)
+    {
+        if (
+            policy.CopyCookies is not { } names
+            || !response.Headers.NonValidated.TryGetValues("Set-Cookie", out var lines)
+        )
+            return;
+        var cookies = lines.Where(line => names.Contains(line.Split('=', 2)[0].Trim())).ToArray();
+        toClient.OnStarting(() =>
+        {
+            toClient.Headers.Append("Set-Cookie", cookies);
+            return Task.CompletedTask;
+        });
     }
 
     // CGI and its successors read an underscore in a name as a hyphen.

@@ -42,8 +42,17 @@ internal sealed class RequestHandler(
             if (rejection is not null)
                 await WriteAsync(http, rejection);
         }
+        catch (Exception ex) when (!http.Response.HasStarted)
+        {
+            // Kestrel would send this status too, but only after the request has been logged.
+            AccessLog.RecordFailure(http, "ingress", ex);
+            http.Response.Clear();
+            http.Response.StatusCode = StatusCodes.Status500InternalServerError;
+        }
         finally
         {
+            if (!http.Response.HasStarted && http.RequestAborted.IsCancellationRequested)
+                http.Response.StatusCode = StatusCodes.Status499ClientClosedRequest;
             var elapsed = time.GetElapsedTime(startedAt);
             var service = route?.Upstream.Service ?? "-";
             counters.Count(service, IsFailure(http, route), elapsed);
@@ -51,11 +60,8 @@ internal sealed class RequestHandler(
         }
     }
 
-    // The forwarder also sets 502 for a client that has left.
     private static bool IsFailure(HttpContext http, ServiceRoute? route) =>
-        http.Response.StatusCode >= 500
-        && route is { Rule.Maintenance: null, Upstream.IsPaused: false }
-        && (http.Response.HasStarted || !http.RequestAborted.IsCancellationRequested);
+        http.Response.StatusCode >= 500 && route is { Rule.Maintenance: null, Upstream.IsPaused: false };
 
     private async Task<(DirectResponse? Refusal, ServiceRoute? Route)> TryHandleAsync(HttpContext http)
     {

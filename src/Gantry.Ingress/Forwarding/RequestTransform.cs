@@ -30,13 +30,13 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
     {
         await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
         var target = RequestTarget.FromRequest(httpContext).Rewrite(route);
-        proxyRequest.RequestUri = VerbatimUri.Create(destinationPrefix.TrimEnd('/'), target.ToString());
+        proxyRequest.RequestUri = VerbatimUri.Create(destinationPrefix, target.ToString());
 
         // YARP drops Upgrade-Insecure-Requests (findings/yarp-drops-upgrade-insecure-requests.sh).
         var headers = httpContext.Request.Headers;
         if (headers.UpgradeInsecureRequests.Count > 0)
             SetHeader(proxyRequest, HeaderNames.UpgradeInsecureRequests, headers.UpgradeInsecureRequests);
-        if (IsUpgrade(httpContext) && !route.Rule.IsH2c)
+        if (IsUpgrade(httpContext) && !destination.Settings.IsH2c)
             CopyUpgradeHeaders(httpContext.Request, proxyRequest);
 
         foreach (var (name, value) in route.Rule.RequestHeaders)
@@ -58,6 +58,7 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
             return isCopied;
 
         destination.Counters.MarkAnswered();
+        var hasBody = RepairFraming(httpContext.Response);
         RouteHeaders.ApplyToResponse(httpContext, route.Rule);
         if (
             route.Rule.IsSticky
@@ -78,7 +79,17 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
         // The flush must not throw: YARP would then try to clear a response that has started.
         if (IsStream(httpContext, proxyResponse))
             await httpContext.Response.Body.FlushAsync(CancellationToken.None);
-        return isCopied;
+        return isCopied && hasBody;
+    }
+
+    /// <summary>Corrects the mistakes of applications that Kestrel would refuse to send.</summary>
+    /// <returns>False if the status allows no body.</returns>
+    private static bool RepairFraming(HttpResponse response)
+    {
+        if (response.StatusCode is not (StatusCodes.Status204NoContent or StatusCodes.Status205ResetContent))
+            return true;
+        response.ContentLength = null;
+        return false;
     }
 
     // YARP adds the headers afterwards, but only for WebSocket and SPDY, and makes these requests GET.

@@ -35,14 +35,9 @@ public sealed partial class IngressServer(
 {
     private const long MaxAccessLogBytes = 32 << 20;
 
-    /// <summary>
-    /// How long streams to a task may continue after it leaves the service: about as long as the task itself may run.
-    /// </summary>
-    private static readonly TimeSpan TaskDrainTimeout = TimeSpan.FromSeconds(30);
-
     private readonly ILogger _log = logs.CreateLogger<IngressServer>();
     private readonly SemaphoreSlim _applyLock = new(1);
-    private readonly IngressRouteTableBuilder _tables = new(TaskDrainTimeout, time);
+    private readonly IngressRouteTableBuilder _tables = new(time);
     private readonly CertificateTable _certificates = new();
     private readonly ServiceRequestCounters _counters = new(time);
     private readonly PublicListenerOptions _listeners = new();

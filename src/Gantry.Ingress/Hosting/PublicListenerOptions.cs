@@ -23,6 +23,9 @@ internal sealed class PublicListenerOptions
         kestrel.RequestHeaderEncodingSelector = static _ => RouteHeaders.Encoding;
         kestrel.ResponseHeaderEncodingSelector = static _ => RouteHeaders.Encoding;
 
+        // A target that is a whole URL takes precedence over the Host header (RFC 9112, 3.2.2).
+        kestrel.AllowHostHeaderOverride = true;
+
         // Routes have their own limits for the body, and the listener has its own buffers.
         kestrel.Limits.MaxRequestBodySize = null;
         kestrel.Limits.MinRequestBodyDataRate = null;

@@ -3,24 +3,19 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
+using Gantry.Ingress.Connections;
 using Gantry.Model.Networks;
 
 namespace Gantry.Ingress.Routing;
 
 /// <summary>
-/// One port of one task, with the connections to it. After it has left the configuration, its idle connections close at
-/// once and its requests may continue until a timeout.
+/// One port of one task, with the connections to it. After it has left the configuration, its requests continue for as
+/// long as the task does, and its connections close when the last request has ended.
 /// </summary>
 internal sealed class Destination : IDisposable
 {
     /// <summary>The default of Go's HTTP client, and so of Caddy and Traefik.</summary>
     private const int MaxResponseHeaderKibibytes = 10 << 10;
-
-    /// <summary>
-    /// The timeout is long enough for one lost packet. Connections to a removed container time out instead of being
-    /// refused.
-    /// </summary>
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>How long a destination to which no connection could be opened is the last choice.</summary>
     private static readonly TimeSpan FailureCooldown = TimeSpan.FromSeconds(5);
@@ -29,37 +24,40 @@ internal sealed class Destination : IDisposable
     private static readonly TimeSpan RefusalCooldown = TimeSpan.FromMilliseconds(250);
 
     private readonly TimeProvider _time;
-    private readonly CancellationTokenSource _endedCts;
+    private readonly CancellationTokenSource _retiredCts = new();
     private long _failedAt;
     private volatile bool _wasRefused;
 
     // One reference for being in the configuration, and one for each request.
     private int _uses = 1;
 
-    public Destination(string address, int port, TimeProvider time)
+    public Destination(TaskConnectionSettings settings, VisitorCounters counters, TimeProvider time)
     {
         _time = time;
-        _endedCts = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
-        Ended = _endedCts.Token;
-        Prefix = $"http://{NetworkSubnetCalculator.JoinHostPort(address, port)}/";
-        Id = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(Prefix)).AsSpan(0, 8));
+        Settings = settings;
+        Counters = counters;
+        var authority = NetworkSubnetCalculator.JoinHostPort(settings.Address, settings.Port);
+        Origin = $"{(settings.Tls is null ? "http" : "https")}://{authority}";
+        Id = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes($"{Origin}/")).AsSpan(0, 8));
         var handler = CreateHandler();
-        handler.ConnectCallback = ConnectAsync;
-        Client = new HttpMessageInvoker(new UnbufferedUploadHandler(handler));
+        new TaskConnector(settings, counters.CountConnection, time, _retiredCts.Token).Attach(handler);
+        Client = new HttpMessageInvoker(new RequestStartHandler(new UnbufferedUploadHandler(handler)));
     }
 
-    /// <summary>The URL prefix, for example <c>http://10.128.0.2:8080/</c>.</summary>
-    public string Prefix { get; }
+    public TaskConnectionSettings Settings { get; }
+
+    /// <summary>For example <c>http://10.128.0.2:8080</c>.</summary>
+    public string Origin { get; }
 
     /// <summary>Identifies the destination in cookies without revealing its address.</summary>
     public string Id { get; }
 
-    public VisitorCounters Counters { get; } = new();
+    public VisitorCounters Counters { get; }
 
     public HttpMessageInvoker Client { get; }
 
-    /// <summary>Cancelled when requests that still run after the destination left the configuration must end.</summary>
-    public CancellationToken Ended { get; }
+    /// <summary>Whether the destination has left the configuration.</summary>
+    public bool IsRetired => _retiredCts.IsCancellationRequested;
 
     public int Requests => Volatile.Read(ref _uses) - 1;
 
@@ -84,11 +82,22 @@ internal sealed class Destination : IDisposable
             ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
         };
 
-    /// <param name="failure">Why no connection could be opened.</param>
-    public void MarkFailing(HttpRequestException failure)
+    /// <summary>Classifies why a request got no response. If no connection could be opened, this becomes the last choice.</summary>
+    public AttemptOutcome RecordFailure(Exception? failure)
     {
-        _wasRefused = failure.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
+        var undelivered = UndeliveredRequestException.FindIn(failure);
+        if (undelivered is { WasReused: true })
+            return AttemptOutcome.IdleConnectionClosed;
+        var error = (failure as HttpRequestException)?.HttpRequestError;
+        if (error is HttpRequestError.InvalidResponse or HttpRequestError.ConfigurationLimitExceeded)
+            return AttemptOutcome.InvalidResponse;
+        if (undelivered is null && error is not HttpRequestError.ConnectionError)
+            return AttemptOutcome.Unanswered;
+
+        var cause = failure?.InnerException;
+        _wasRefused = cause is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
         Volatile.Write(ref _failedAt, _time.GetTimestamp());
+        return cause is TimeoutException ? AttemptOutcome.ConnectTimedOut : AttemptOutcome.Refused;
     }
 
     public void MarkWorking()
@@ -118,46 +127,15 @@ internal sealed class Destination : IDisposable
     }
 
     /// <summary>Marks the destination as removed from the configuration.</summary>
-    /// <param name="bound">How long active requests may continue.</param>
-    public void Retire(TimeSpan bound)
+    public void Retire()
     {
-        _endedCts.CancelAfter(bound);
+        _retiredCts.Cancel();
         End();
     }
 
     public void Dispose()
     {
         Client.Dispose();
-        _endedCts.Dispose();
-    }
-
-    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken ct)
-    {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        using var timeoutCts = new CancellationTokenSource(ConnectTimeout, _time);
-        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
-        try
-        {
-            // Keep-alive is needed because a node that loses power never closes its connections.
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 15);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 5);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
-            await socket.ConnectAsync(context.DnsEndPoint, linkedCts.Token);
-            Counters.CountConnection();
-            return new EarlyResponseStream(socket);
-        }
-        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
-        {
-            socket.Dispose();
-            throw new TimeoutException(
-                $"{context.DnsEndPoint.Host} did not answer within {ConnectTimeout.TotalSeconds:0} s."
-            );
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
+        _retiredCts.Dispose();
     }
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Ingress.Connections;
 using Gantry.Model.Ingress;
 
 namespace Gantry.Ingress.Routing;
@@ -40,14 +41,18 @@ internal sealed class DestinationHealthCheck : IDisposable
             return false;
         try
         {
-            using var message = new HttpRequestMessage(HttpMethod.Get, Destination.Prefix + request.Check.Path[1..])
+            using var message = new HttpRequestMessage(HttpMethod.Get, Destination.Origin + request.Check.Path)
             {
                 Headers = { Host = request.Host },
-                Version = request.IsH2c ? HttpVersion.Version20 : HttpVersion.Version11,
+                Version = Destination.Settings.IsH2c ? HttpVersion.Version20 : HttpVersion.Version11,
                 VersionPolicy = HttpVersionPolicy.RequestVersionExact,
             };
             using var response = await Destination.Client.SendAsync(message, ct);
             return response.StatusCode < HttpStatusCode.BadRequest;
+        }
+        catch (HttpRequestException ex) when (UndeliveredRequestException.FindIn(ex) is { WasReused: true })
+        {
+            return await ProbeAsync(request, ct);
         }
         catch (Exception)
         {
@@ -65,4 +70,4 @@ internal sealed class DestinationHealthCheck : IDisposable
 /// <param name="Host">
 /// A host of the route, since programs refuse names that they do not know. Null uses the task's address.
 /// </param>
-internal sealed record HealthCheckRequest(IngressHealthCheck Check, string? Host, bool IsH2c);
+internal sealed record HealthCheckRequest(IngressHealthCheck Check, string? Host);

@@ -1,3 +1,4 @@
+using Gantry.Ingress.Connections;
 using Gantry.Model.Ingress;
 
 namespace Gantry.Ingress.Routing;
@@ -6,125 +7,138 @@ namespace Gantry.Ingress.Routing;
 /// Builds a route table from each new configuration. Connections to tasks, health checks and rate limits are carried
 /// over from the previous table. Not thread-safe.
 /// </summary>
-/// <param name="drain">How long requests to a destination that left the configuration may continue.</param>
-internal sealed class IngressRouteTableBuilder(TimeSpan drain, TimeProvider time) : IDisposable
+internal sealed class IngressRouteTableBuilder(TimeProvider time) : IDisposable
 {
-    private Dictionary<(string Address, int Port), Destination> _destinations = [];
-    private Dictionary<string, RouteAccessCheck> _accessChecks = [];
-    private Dictionary<(Destination, HealthCheckRequest), DestinationHealthCheck> _checks = [];
+    private readonly CarriedItems<TaskConnectionSettings, Destination> _destinations = new();
+    private readonly CarriedItems<(string Address, int Port), VisitorCounters> _counters = new();
+    private readonly CarriedItems<(Destination, HealthCheckRequest), DestinationHealthCheck> _healthChecks = new();
+    private readonly CarriedItems<string, RouteAccessCheck> _accessChecks = new();
+    private readonly CarriedItems<string, string?> _authorities = new();
+    private readonly CarriedItems<string, HtpasswdFile> _passwordFiles = new();
 
     public IngressRouteTable Build(IngressConfig config)
     {
-        var (destinations, accessChecks, checks) = (_destinations, _accessChecks, _checks);
-        (_destinations, _accessChecks, _checks) = ([], [], []);
-        var passwords = config
-            .Passwords.Where(p => p.Text is not null)
-            .ToDictionary(p => p.Secret, p => new HtpasswdFile(p.Text!), StringComparer.Ordinal);
-        var table = new IngressRouteTable([.. config.Services.SelectMany(BuildRoutes)]);
-        foreach (var (_, gone) in destinations.Where(d => !_destinations.ContainsKey(d.Key)))
-            gone.Retire(drain);
-        foreach (
-            var gone in accessChecks
-                .Where(g => !_accessChecks.ContainsKey(g.Key))
-                .Select(g => g.Value)
-                .Concat<IDisposable>(checks.Values.Except(_checks.Values))
-        )
-            gone.Dispose();
-        return table;
+        var routes = new List<ServiceRoute>();
+        foreach (var service in config.Services)
+            routes.AddRange(service.Routes.Select(route => BuildRoute(config, service, route)));
 
-        IEnumerable<ServiceRoute> BuildRoutes(IngressBackendService service) =>
-            from route in service.Routes
-            let tasks = service
-                .Backends.Select(address => GetOrAddDestination(address, service.GetPort(address, route)))
-                .ToList()
-            select new ServiceRoute(
-                route,
-                new Upstream(service.FullName, tasks)
-                {
-                    Policy = route.Policy,
-                    IsPaused = service.IsPaused,
-                    Checks = BuildHealthChecks(route, tasks, checks),
-                },
-                GetOrAddAccessCheck(service, route)
-            )
-            {
-                AuthUpstream = FindAuthUpstream(config, service, route, GetOrAddDestination),
-            };
-
-        Destination GetOrAddDestination(string address, int port)
-        {
-            if (!_destinations.TryGetValue((address, port), out var destination))
-                _destinations[(address, port)] = destination = destinations.GetValueOrDefault((address, port))
-                    ?? new Destination(address, port, time);
-            return destination;
-        }
-
-        RouteAccessCheck GetOrAddAccessCheck(IngressBackendService service, IngressRoute route)
-        {
-            var key = $"{service.FullName} {string.Join(' ', route.Claims)}";
-            var passwordFile =
-                route.BasicAuth is { } secret ? passwords.GetValueOrDefault(secret)
-                : route.BasicAuthUsers is { } users ? new HtpasswdFile(string.Join('\n', users))
-                : null;
-            return _accessChecks[key] =
-                accessChecks.GetValueOrDefault(key) is { } known && known.Matches(route, passwordFile)
-                    ? known
-                    : new RouteAccessCheck(route, passwordFile);
-        }
+        _destinations.RemoveUnused().ForEach(destination => destination.Retire());
+        _healthChecks.RemoveUnused().ForEach(check => check.Dispose());
+        _accessChecks.RemoveUnused().ForEach(check => check.Dispose());
+        _counters.RemoveUnused();
+        _authorities.RemoveUnused();
+        _passwordFiles.RemoveUnused();
+        return new IngressRouteTable([.. routes]);
     }
 
     /// <summary>Returns the counts of each destination of the last table.</summary>
     public List<BackendTraffic> ReadTraffic() =>
-        [.. _destinations.Select(entry => entry.Value.Counters.Read(entry.Key.Address, entry.Key.Port))];
+        [.. _counters.Items.Select(entry => entry.Value.Read(entry.Key.Address, entry.Key.Port))];
 
     public void Dispose()
     {
-        foreach (var check in _checks.Values)
+        foreach (var check in _healthChecks.Items.Values)
             check.Dispose();
-        foreach (var destination in _destinations.Values)
+        foreach (var destination in _destinations.Items.Values)
             destination.Dispose();
-        foreach (var accessCheck in _accessChecks.Values)
-            accessCheck.Dispose();
+        foreach (var check in _accessChecks.Items.Values)
+            check.Dispose();
     }
 
-    private static Upstream? FindAuthUpstream(
+    private ServiceRoute BuildRoute(IngressConfig config, IngressBackendService service, IngressRoute route)
+    {
+        var tasks = service
+            .Backends.Select(address => GetOrAddDestination(CreateSettings(config, service, route, address)))
+            .ToList();
+        var upstream = new Upstream(service.FullName, tasks)
+        {
+            Policy = route.Policy,
+            IsPaused = service.IsPaused,
+            Checks = BuildHealthChecks(route, tasks),
+        };
+        return new ServiceRoute(route, upstream, GetOrAddAccessCheck(config, service, route))
+        {
+            AuthUpstream = FindAuthUpstream(config, service, route),
+        };
+    }
+
+    private TaskConnectionSettings CreateSettings(
         IngressConfig config,
         IngressBackendService service,
         IngressRoute route,
-        Func<string, int, Destination> getDestination
+        string address
     )
     {
-        if (route.ForwardAuth is not { } policy || policy.GetServiceName() is not { } name)
-            return null;
-        var addresses = config
-            .Services.Where(other => other.FullName == service.AuthServices?.GetValueOrDefault(name))
-            .SelectMany(other => other.Backends);
-        return new Upstream(
-            name,
-            [.. addresses.Select(address => getDestination(address, new Uri(policy.Address).Port))]
+        var protocol = service.GetProtocol(address, route);
+        var timeout = route.GetConnectTimeout();
+        var settings = new TaskConnectionSettings(address, service.GetPort(address, route))
+        {
+            Timeout = timeout < TaskConnectionSettings.MaxTimeout ? timeout : TaskConnectionSettings.MaxTimeout,
+            IsH2c = protocol.IsH2c,
+        };
+        if (protocol.Tls is not { } tls)
+            return settings;
+        return settings with
+        {
+            Tls = tls with { ServerName = tls.ServerName ?? FindExactHost(route) ?? service.Service },
+            CaPem = tls.Ca is null ? null : GetOrAddAuthority(config, tls.Ca),
+        };
+    }
+
+    // The old tasks of an update may need a CA that the configuration no longer has.
+    private string? GetOrAddAuthority(IngressConfig config, string secret)
+    {
+        var current = FindSecretText(config, secret);
+        return _authorities.GetOrAdd(secret, () => current, known => current is null || known == current);
+    }
+
+    private Destination GetOrAddDestination(TaskConnectionSettings settings)
+    {
+        var counters = _counters.GetOrAdd((settings.Address, settings.Port), () => new VisitorCounters());
+        return _destinations.GetOrAdd(settings, () => new Destination(settings, counters, time));
+    }
+
+    private RouteAccessCheck GetOrAddAccessCheck(
+        IngressConfig config,
+        IngressBackendService service,
+        IngressRoute route
+    )
+    {
+        var users = route.BasicAuthUsers is { } lines ? string.Join('\n', lines) : null;
+        var text = route.BasicAuth is { } secret ? FindSecretText(config, secret) : users;
+        var passwords = text is null ? null : _passwordFiles.GetOrAdd(text, () => new HtpasswdFile(text));
+        return _accessChecks.GetOrAdd(
+            $"{service.FullName} {string.Join(' ', route.Claims)}",
+            () => new RouteAccessCheck(route, passwords),
+            known => known.Matches(route, passwords)
         );
     }
 
-    private List<DestinationHealthCheck>? BuildHealthChecks(
-        IngressRoute route,
-        List<Destination> tasks,
-        Dictionary<(Destination, HealthCheckRequest), DestinationHealthCheck> before
-    )
+    private Upstream? FindAuthUpstream(IngressConfig config, IngressBackendService service, IngressRoute route)
+    {
+        if (route.ForwardAuth is not { } policy || policy.GetServiceName() is not { } name)
+            return null;
+        var port = new Uri(policy.Address).Port;
+        var tasks = config
+            .Services.Where(other => other.FullName == service.AuthServices?.GetValueOrDefault(name))
+            .SelectMany(other => other.Backends)
+            .Select(address => GetOrAddDestination(new TaskConnectionSettings(address, port)));
+        return new Upstream(name, [.. tasks]);
+    }
+
+    private List<DestinationHealthCheck>? BuildHealthChecks(IngressRoute route, List<Destination> tasks)
     {
         if (route.Health is null)
             return null;
-        var request = new HealthCheckRequest(
-            route.Health,
-            route.Hosts.FirstOrDefault(h => !IngressHostNameNormalizer.IsWildcard(h)),
-            route.IsH2c
+        var request = new HealthCheckRequest(route.Health, FindExactHost(route));
+        return tasks.ConvertAll(task =>
+            _healthChecks.GetOrAdd((task, request), () => new DestinationHealthCheck(task, request, time))
         );
-        return
-        [
-            .. tasks.Select(task =>
-                _checks[(task, request)] = _checks.GetValueOrDefault((task, request))
-                    ?? before.GetValueOrDefault((task, request))
-                    ?? new DestinationHealthCheck(task, request, time)
-            ),
-        ];
     }
+
+    private static string? FindExactHost(IngressRoute route) =>
+        route.Hosts.FirstOrDefault(host => !IngressHostNameNormalizer.IsWildcard(host));
+
+    private static string? FindSecretText(IngressConfig config, string name) =>
+        config.Secrets.FirstOrDefault(secret => secret.Secret == name)?.Text;
 }

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.Ingress;
 
 /// <summary>
@@ -15,6 +17,10 @@ public sealed record ForwardAuthPolicy(string Address)
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>Names of the cookies that the client gets if its 2xx response sets them. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? CopyCookies { get; init; }
 
     /// <summary>Whether the text can be an <see cref="Address"/>.</summary>
     public static bool IsAddress(string text) =>

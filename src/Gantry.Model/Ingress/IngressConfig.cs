@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Ingress;
 
@@ -13,8 +14,9 @@ public sealed record IngressConfig(IReadOnlyList<IngressBackendService> Services
         init => field = value ?? [];
     } = [];
 
-    /// <summary>The secrets with passwords that routes ask for.</summary>
-    public IReadOnlyList<IngressBasicAuthSecret> Passwords
+    /// <summary>The secrets that routes use. Nodes of earlier versions know them as passwords.</summary>
+    [JsonPropertyName("passwords")]
+    public IReadOnlyList<IngressSecret> Secrets
     {
         get;
         init => field = value ?? [];
@@ -77,6 +79,9 @@ public sealed record IngressBackendService(
     /// </summary>
     public IReadOnlyDictionary<string, int>? EarlierPorts { get; init; }
 
+    /// <summary>Like <see cref="EarlierPorts"/>, during an update that changes the protocol of a route.</summary>
+    public IReadOnlyDictionary<string, BackendProtocol>? EarlierProtocols { get; init; }
+
     /// <summary>
     /// The full names of the services that its <see cref="ForwardAuthPolicy"/>s ask, by the name in their address.
     /// Null: none.
@@ -88,6 +93,10 @@ public sealed record IngressBackendService(
     /// <summary>The port on which one of <see cref="Backends"/> answers a route.</summary>
     public int GetPort(string backend, IngressRoute route) =>
         EarlierPorts?.GetValueOrDefault(FormatKey(backend, route), route.Port) ?? route.Port;
+
+    /// <summary>The protocol in which one of <see cref="Backends"/> answers a route.</summary>
+    public BackendProtocol GetProtocol(string backend, IngressRoute route) =>
+        EarlierProtocols?.GetValueOrDefault(FormatKey(backend, route)) ?? route.GetProtocol();
 }
 
 /// <summary>A certificate in the ingress configuration.</summary>
@@ -107,15 +116,15 @@ public sealed record IngressCertificate(string Name, int Version, IReadOnlyList<
     public string? Pem { get; init; }
 }
 
-/// <summary>The secret version that holds the passwords for basic authentication.</summary>
+/// <summary>The version of a secret that a route uses.</summary>
 /// <param name="Secret">Full name.</param>
-public sealed record IngressBasicAuthSecret(string Secret, int Version)
+public sealed record IngressSecret(string Secret, int Version)
 {
     /// <inheritdoc cref="IngressCertificate.Fingerprint"/>
     public string? Fingerprint { get; init; }
 
     /// <summary>
-    /// Lines as written by <c>htpasswd</c>. Null in the manager's message: the worker requests it separately.
+    /// Lines as written by <c>htpasswd</c>, or certificates. Null in the manager's message: the worker requests it separately.
     /// </summary>
     public string? Text { get; init; }
 }

@@ -10,6 +10,8 @@ namespace Gantry.Model.Ingress;
 /// <param name="Port">The port in the container.</param>
 public sealed record IngressRoute(int Port)
 {
+    private static readonly TimeSpan DefaultConnectTimeout = TimeSpan.FromSeconds(10);
+
     /// <summary>
     /// In lower case, without port and trailing dot. <c>*.example.com</c> stands for every name with exactly one label
     /// before <c>example.com</c>. Empty: every host.
@@ -120,6 +122,14 @@ public sealed record IngressRoute(int Port)
     /// <summary>Null: a task gets requests as long as it is ready.</summary>
     public IngressHealthCheck? Health { get; init; }
 
+    /// <summary>A request that a task may have received is not sent again, even if its method is safe.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NeverRepeats { get; init; }
+
+    /// <summary>How long a request waits for a task to accept a connection; 0: the default.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public TimeSpan ConnectTimeout { get; init; }
+
     /// <summary>How long a task may take to begin its answer; 0: as long as the client waits.</summary>
     public TimeSpan ResponseTimeout { get; init; }
 
@@ -128,6 +138,10 @@ public sealed record IngressRoute(int Port)
 
     /// <summary>Whether the tasks use HTTP/2 without TLS. gRPC requests always use it.</summary>
     public bool IsH2c { get; init; }
+
+    /// <summary>Set if the tasks speak HTTPS; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public BackendTlsPolicy? BackendTls { get; init; }
 
     /// <summary>
     /// The maintenance message that clients receive with status 503; null if the route is not in maintenance.
@@ -146,11 +160,30 @@ public sealed record IngressRoute(int Port)
     /// <summary>Returns one of <see cref="Paths"/> without a star or slash at its end; empty for every path.</summary>
     public static string ToPrefix(string path) => path.TrimEnd('*').TrimEnd('/');
 
+    public TimeSpan GetConnectTimeout() => ConnectTimeout > TimeSpan.Zero ? ConnectTimeout : DefaultConnectTimeout;
+
+    public BackendProtocol GetProtocol() => new(IsH2c, BackendTls);
+
+    /// <summary>Returns the full name of each secret that the route uses, with its key in a compose file.</summary>
+    public IEnumerable<(string Key, string Name)> GetSecrets()
+    {
+        if (BasicAuth is not null)
+            yield return ("basic_auth", BasicAuth);
+        if (BackendTls?.Ca is { } ca)
+            yield return ("backend_tls.ca", ca);
+    }
+
+    public IEnumerable<string> GetSecretNames() => GetSecrets().Select(secret => secret.Name);
+
     public bool NeedsPassword() => BasicAuth is not null || BasicAuthUsers is not null;
 
     /// <summary>Whether the route keeps some clients out.</summary>
     public bool RestrictsAccess() => NeedsPassword() || ForwardAuth is not null || Allow.Count + Deny.Count > 0;
 }
+
+/// <summary>What the tasks of a route speak.</summary>
+/// <param name="Tls">Null for plain text.</param>
+public sealed record BackendProtocol(bool IsH2c, BackendTlsPolicy? Tls = null);
 
 /// <summary>A pattern and replacement for rewriting request paths.</summary>
 /// <param name="Pattern">A regular expression, for the path.</param>

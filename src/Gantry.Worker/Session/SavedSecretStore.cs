@@ -102,12 +102,7 @@ internal sealed class SavedSecretStore(
                 c.Version,
                 c.Fingerprint
             )),
-            .. _ingress.Passwords.Select(p => new SavedSecretKey(
-                SecretKind.Secret,
-                p.Secret,
-                p.Version,
-                p.Fingerprint
-            )),
+            .. _ingress.Secrets.Select(p => new SavedSecretKey(SecretKind.Secret, p.Secret, p.Version, p.Fingerprint)),
         ];
 
     private async Task<bool> TrySaveAsync(HashSet<SavedSecretKey> wanted, CancellationToken ct)

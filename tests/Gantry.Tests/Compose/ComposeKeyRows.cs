@@ -508,6 +508,41 @@ internal static class ComposeKeyRows
             "\"idleTimeout\":\"00:01:00\""
         ),
         (
+            "services.*.x-gantry.ingress[].backend_tls",
+            "x-gantry: {ingress: {protocol: https, backend_tls: {verify: true}, port: 81}}",
+            "\"backendTls\":{}"
+        ),
+        (
+            "services.*.x-gantry.ingress[].backend_tls.ca",
+            "x-gantry: {ingress: {protocol: https, backend_tls: {ca: web_ca}, port: 81}}",
+            "\"ca\":\"web_ca\""
+        ),
+        (
+            "services.*.x-gantry.ingress[].backend_tls.server_name",
+            "x-gantry: {ingress: {protocol: https, backend_tls: {ca: web_ca, server_name: localhost}, port: 81}}",
+            "\"serverName\":\"localhost\""
+        ),
+        (
+            "services.*.x-gantry.ingress[].backend_tls.verify",
+            "x-gantry: {ingress: {protocol: https, backend_tls: {verify: false}, port: 81}}",
+            "\"skipsVerification\":true"
+        ),
+        (
+            "services.*.x-gantry.ingress[].forward_auth.copy_cookies",
+            "x-gantry: {ingress: {forward_auth: {address: 'http://sso:80/', copy_cookies: [session]}, port: 81}}",
+            "\"copyCookies\":[\"session\"]"
+        ),
+        (
+            "services.*.x-gantry.ingress[].retry",
+            "x-gantry: {ingress: {retry: false, port: 81}}",
+            "\"neverRepeats\":true"
+        ),
+        (
+            "services.*.x-gantry.ingress[].timeouts.connect",
+            "x-gantry: {ingress: {timeouts: {connect: 30s}, port: 81}}",
+            "\"connectTimeout\":\"00:00:30\""
+        ),
+        (
             "services.*.x-gantry.ingress[].timeouts.idle",
             "x-gantry: {ingress: {timeouts: {idle: 2m}, port: 81}}",
             "\"idleTimeout\":\"00:02:00\""

@@ -77,6 +77,9 @@ public sealed class IngressKeyTests
 
     [Theory]
     [InlineData("x-gantry: {ingress: {port: 80, tls: internal}}", "bad_tls")]
+    [InlineData("x-gantry: {ingress: {port: 80, protocol: https}}", "bad_tls")]
+    [InlineData("x-gantry: {ingress: {port: 80, backend_tls: {verify: false}}}", "no_effect")]
+    [InlineData("x-gantry: {ingress: {port: 80, protocol: https, backend_tls: {ca: a, verify: false}}}", "conflict")]
     [InlineData("x-gantry: {ingress: {port: 80, rate_limit: 10/d}}", "bad_rate")]
     [InlineData("x-gantry: {ingress: {port: 80, allow: 10.0.0.x/8}}", "bad_address")]
     [InlineData("x-gantry: {ingress: {port: 80, redirect: /other}}", "bad_url")]

@@ -166,7 +166,7 @@ public sealed class TraefikLabelTests
 
     private static IngressRoute Find(ComposeReadResult result, string path)
     {
-        using var tables = new IngressRouteTableBuilder(TimeSpan.Zero, TimeProvider.System);
+        using var tables = new IngressRouteTableBuilder(TimeProvider.System);
         var config = new IngressConfig([
             .. GetStack(result)
                 .Services.Select(service => new IngressBackendService("shop", service.Name, service.Ingress, [])),

@@ -10,7 +10,7 @@ namespace Gantry.Tests.Ingress;
 /// <summary>Which requests count as errors of a service, and as those of a task.</summary>
 public sealed class RequestCountTests : IAsyncLifetime
 {
-    private readonly IngressRouteTableBuilder _tables = new(TimeSpan.FromSeconds(1), TimeProvider.System);
+    private readonly IngressRouteTableBuilder _tables = new(TimeProvider.System);
     private readonly ServiceRequestCounters _counters = new(TimeProvider.System);
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly WebApplication _ingress = IngressTestHost.CreateServer(IPAddress.Loopback);

@@ -14,7 +14,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     private const string Echo = "echo";
 
     private readonly List<TcpListener> _tasks = [];
-    private readonly IngressRouteTableBuilder _tables = new(TimeSpan.FromSeconds(1), TimeProvider.System);
+    private readonly IngressRouteTableBuilder _tables = new(TimeProvider.System);
     private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false });
     private readonly WebApplication _app;
     private readonly RequestHandler _handler;
@@ -37,30 +37,6 @@ public sealed class RequestHandlerTests : IAsyncLifetime
         _tables.Dispose();
         foreach (var task in _tasks)
             task.Dispose();
-    }
-
-    [Theory]
-    [InlineData("GET", null, "200 hello")]
-    [InlineData("PUT", "body", "200 hello")]
-    [InlineData("DELETE", null, "200 hello")]
-    [InlineData("POST", "body", "502 Service shop_web did not answer.")]
-    public async Task A_request_that_a_task_drops_is_repeated_only_where_that_is_safe(
-        string method,
-        string? body,
-        string expected
-    )
-    {
-        // All on one port, as the tasks of a service are.
-        var port = Task("127.0.0.2", 0, answer: null);
-        Task("127.0.0.3", port, "hello");
-        Use(new IngressRoute(port), "127.0.0.2", "127.0.0.3");
-
-        // Whichever task is chosen first, one of two requests reaches the task that drops it.
-        var answers = new[] { await RequestAsync(method, body), await RequestAsync(method, body) };
-
-        Assert.Contains(expected, answers);
-        if (method != "POST")
-            Assert.All(answers, a => Assert.Equal(expected, a));
     }
 
     [Fact]

@@ -6,6 +6,7 @@ using Gantry.Ingress.Forwarding;
 using Gantry.Ingress.Routing;
 using Gantry.Model.Ingress;
 using Gantry.Tests.Compose;
+using Gantry.Tests.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -22,7 +23,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
 
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(200);
 
-    private readonly IngressRouteTableBuilder _tables = new(drain: Short, TimeProvider.System);
+    private readonly IngressRouteTableBuilder _tables = new(TimeProvider.System);
     private readonly HttpClient _http = new(
         new SocketsHttpHandler
         {
@@ -81,7 +82,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
     {
         var config = CreateConfig(_route with { BasicAuth = "users" }, First) with
         {
-            Passwords = [new("users", 1) { Text = hasSecret ? "ann:{SHA}kGByAB793z4R5tK1eC9Hd/4Dhzk=" : null }],
+            Secrets = [new("users", 1) { Text = hasSecret ? "ann:{SHA}kGByAB793z4R5tK1eC9Hd/4Dhzk=" : null }],
         };
         _handler.Use(_tables.Build(config), config);
 
@@ -135,7 +136,10 @@ public sealed class RouteOptionTests : IAsyncLifetime
         var auth = await ListenAsync(IPAddress.Parse(Second), HttpProtocols.Http1, http =>
         {
             if (http.Request.Headers.Cookie == "session=1")
+            {
                 http.Response.Headers["X-Set"] = "ann";
+                http.Response.Headers.SetCookie = new(["session=2; HttpOnly", "private=1"]);
+            }
             else
                 http.Response.Redirect(
                     $"https://login.test{http.Request.Path}?to={http.Request.Headers["X-Forwarded-Uri"]}"
@@ -144,7 +148,11 @@ public sealed class RouteOptionTests : IAsyncLifetime
         });
         var route = _route with
         {
-            ForwardAuth = new($"http://sso:{auth.Port}/verify") { CopyHeaders = ["X-Set", "X-Gone"] },
+            ForwardAuth = new($"http://sso:{auth.Port}/verify")
+            {
+                CopyHeaders = ["X-Set", "X-Gone"],
+                CopyCookies = ["session"],
+            },
         };
         var web = new IngressBackendService("shop", "web", [route], [First])
         {
@@ -158,6 +166,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
             "a.test /page ann ",
             (await GetAsync("/page", ("Host", "a.test"), ("Cookie", "session=1"), ("X-Gone", "theirs"))).Body
         );
+        Assert.Equal("session=2; HttpOnly", (await GetAsync("/page", ("Cookie", "session=1"))).Headers["Set-Cookie"]);
         Use(route, First);
         Assert.Equal(502, (await GetAsync("/page", ("Cookie", "session=1"))).Status);
     }
@@ -287,21 +296,34 @@ public sealed class RouteOptionTests : IAsyncLifetime
         Assert.Equal(504, (await GetAsync("/never")).Status);
 
         Use(_route with { IdleTimeout = Short }, First);
+        Assert.Equal(504, (await GetAsync("/never")).Status);
         await Assert.ThrowsAsync<HttpRequestException>(async () =>
             (await _http.GetAsync(new Uri(_ingress, "/events"), Ct)).EnsureSuccessStatusCode()
         );
     }
 
     [Fact]
-    public async Task Events_arrive_as_they_are_written_and_end_soon_after_their_task_has_left()
+    public async Task Events_arrive_as_they_are_written_for_as_long_as_their_task_runs_after_it_has_left_the_route()
     {
-        Use(_route, First);
-        using var events = new StreamReader(await _http.GetStreamAsync(new Uri(_ingress, "/events"), Ct));
-        Assert.Equal("data: first", await events.ReadLineAsync(Ct));
+        var time = new ManualTime();
+        using var tables = new IngressRouteTableBuilder(time);
+        var isLate = new TaskCompletionSource();
+        var task = await ListenAsync(IPAddress.Parse(First), HttpProtocols.Http1, async http =>
+        {
+            await http.Response.WriteAsync("first\n", Ct);
+            await isLate.Task;
+            await http.Response.WriteAsync("last", Ct);
+        });
+        var config = CreateConfig(new IngressRoute(task.Port), First);
+        _handler.Use(tables.Build(config), config);
+        using var events = new StreamReader(await _http.GetStreamAsync(_ingress, Ct));
+        Assert.Equal("first", await events.ReadLineAsync(Ct));
 
-        Use(_route, Second);
+        _handler.Use(tables.Build(IngressConfig.None), IngressConfig.None);
+        time.Advance(TimeSpan.FromHours(1));
+        isLate.SetResult();
 
-        await Assert.ThrowsAnyAsync<IOException>(() => events.ReadToEndAsync(Ct));
+        Assert.Equal("last", await events.ReadToEndAsync(Ct));
     }
 
     [Fact]

@@ -141,6 +141,7 @@ internal sealed class TraefikMiddlewareReader(IReadOnlyList<TraefikLabels> sourc
         var policy = new ForwardAuthPolicy(options["address"].ReadText() ?? "")
         {
             CopyHeaders = options["authresponseheaders"].ReadList(),
+            CopyCookies = options["addauthcookiestoresponse"].ReadList() is [_, ..] cookies ? cookies : null,
         };
         options.Skip("trustforwardheader", "maxresponsebodysize", "preservelocationheader");
         return route.ForwardAuth is null && ForwardAuthPolicy.IsAddress(policy.Address) && !options.FindUnread().Any()

@@ -116,8 +116,13 @@ internal sealed class TraefikRouterReader(ServiceSpec service, TraefikLabels lab
             {
                 Problem = "the container port is not set to a number in loadbalancer.server.port or `expose:`",
             };
+        if (scheme is IngressRouteMapper.Https)
+            return router with { Problem = "the scheme 'https' needs `protocol: https` and `backend_tls`" };
         if (scheme is not ("http" or "h2c"))
-            return router with { Problem = $"Gantry connects to services over http or h2c, not {Quote(scheme)}" };
+            return router with
+            {
+                Problem = $"Gantry connects to services over http, https or h2c, not {Quote(scheme)}",
+            };
         balancer.Skip("passhostheader");
         var isSticky = balancer["sticky.cookie"].ReadFlag()
             ?? balancer["sticky"].ReadFlag()

@@ -73,19 +73,20 @@ internal sealed class NodeIngressConfigs
         && (
             kind == SecretKind.Certificate
                 ? _input.Shared.Certificates.Any(c => c.Name == name && c.Version == version)
-                : kind == SecretKind.Secret
-                    && _input.Shared.Passwords.Any(p => p.Secret == name && p.Version == version)
+                : kind == SecretKind.Secret && _input.Shared.Secrets.Any(p => p.Secret == name && p.Version == version)
         );
 
     private IngressBackendService CreateService(Service service, IReadOnlyList<ServiceEndpoint> endpoints, NodeId node)
     {
         var backends = endpoints.Where(e => e.IsReachableFrom(node)).Select(e => e.Address).ToList();
         var isFallback = endpoints is [{ IsFallback: true }, ..];
+        var updated = ListUpdatedRoutes(service, endpoints);
         return new(service.Stack, service.Name, service.Spec.Ingress, isFallback ? [] : backends)
         {
             Fallbacks = isFallback ? backends : null,
             IsPaused = service.IsIngressPaused,
-            EarlierPorts = GetPreviousPorts(service, endpoints),
+            EarlierPorts = FindChanges(updated, route => route.Port),
+            EarlierProtocols = FindChanges(updated, route => route.GetProtocol()),
             AuthServices = GetAuthServices(service),
         };
     }
@@ -104,18 +105,23 @@ internal sealed class NodeIngressConfigs
             : new IngressRouteInputs(services, shared, without);
     }
 
-    private Dictionary<string, int>? GetPreviousPorts(Service service, IReadOnlyList<ServiceEndpoint> endpoints)
-    {
-        Dictionary<string, int>? ports = null;
-        var moved =
-            from endpoint in endpoints
+    /// <summary>Returns each route of each task that an update has not replaced yet.</summary>
+    private List<UpdatedRoute> ListUpdatedRoutes(Service service, IReadOnlyList<ServiceEndpoint> endpoints) =>
+        [
+            .. from endpoint in endpoints
             from earlier in endpoint.FindPreviousSpec(_state, service)?.Ingress ?? []
             from route in service.FileSpec.Ingress
-            where route.Port != earlier.Port && route.Claims.Intersect(earlier.Claims).Any()
-            select (Key: IngressBackendService.FormatKey(endpoint.Address, route), earlier.Port);
-        foreach (var (key, port) in moved)
-            (ports ??= [])[key] = port;
-        return ports;
+            where route.Claims.Intersect(earlier.Claims).Any()
+            select new UpdatedRoute(IngressBackendService.FormatKey(endpoint.Address, route), earlier, route),
+        ];
+
+    /// <returns>The earlier values that differ from the current ones; null if there are none.</returns>
+    private static Dictionary<string, T>? FindChanges<T>(List<UpdatedRoute> routes, Func<IngressRoute, T> read)
+    {
+        Dictionary<string, T>? changes = null;
+        foreach (var route in routes.Where(route => !Equals(read(route.Earlier), read(route.Current))))
+            (changes ??= [])[route.Key] = read(route.Earlier);
+        return changes;
     }
 
     private static List<Service> GetRoutedServices(Snapshot state) =>
@@ -162,16 +168,15 @@ internal sealed class NodeIngressConfigs
                         Fingerprint = StableHash.ComputeSha256Hex(hosts.Key.Chain),
                     },
                 ],
-                Passwords =
+                Secrets =
                 [
                     .. routes
-                        .Select(r => r.BasicAuth)
-                        .OfType<string>()
+                        .SelectMany(r => r.GetSecretNames())
                         .Distinct()
                         .Order(StringComparer.Ordinal)
                         .Select(s => state.FindSecret(SecretKind.Secret, s))
                         .OfType<StoredSecretVersion>()
-                        .Select(s => new IngressBasicAuthSecret(s.Name, s.Version) { Fingerprint = s.Fingerprint }),
+                        .Select(s => new IngressSecret(s.Name, s.Version) { Fingerprint = s.Fingerprint }),
                 ],
                 Challenges = [.. state.Certificates.SelectMany(c => c.Challenges)],
                 PublishedPorts = [.. GetPublishedTcpPorts(state)],
@@ -186,6 +191,9 @@ internal sealed class NodeIngressConfigs
         where port is { Protocol: "tcp", Published: > 0 }
         orderby port.Published, service.FullName
         select new IngressPortConflict(port.Published, service.FullName);
+
+    /// <param name="Key">See <see cref="IngressBackendService.FormatKey"/>.</param>
+    private sealed record UpdatedRoute(string Key, IngressRoute Earlier, IngressRoute Current);
 
     private sealed record TableVersions(object Services, object Certificates, object Secrets, object Nodes);
 

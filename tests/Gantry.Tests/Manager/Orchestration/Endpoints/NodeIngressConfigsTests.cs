@@ -62,6 +62,26 @@ public sealed class NodeIngressConfigsTests
         Assert.Empty(Config().Services);
     }
 
+    [Fact]
+    public void An_old_task_keeps_its_port_and_protocol_while_an_update_changes_them()
+    {
+        Replica(1, "10.128.0.2", TaskHealth.Healthy);
+        _tx.Put(SampleObjects.Revision(_service.Id, _service.Revision) with { FileSpec = _service.FileSpec });
+        var route = _service.FileSpec.Ingress[0] with { Port = 443, BackendTls = new BackendTlsPolicy() };
+        _tx.Put(
+            _service with
+            {
+                Revision = _service.Revision + 1,
+                FileSpec = _service.FileSpec with { Ingress = [route] },
+            }
+        );
+
+        var service = Assert.Single(Config().Services);
+
+        Assert.Equal((80, null), (service.GetPort("10.128.0.2", route), service.GetProtocol("10.128.0.2", route).Tls));
+        Assert.NotNull(service.GetProtocol("10.128.0.3", route).Tls);
+    }
+
     private IngressConfig Config() => Routes().GetForNode(_node.Id);
 
     private NodeIngressConfigs Routes(NodeIngressConfigs? before = null) =>

@@ -1,7 +1,7 @@
 using System.Net;
 using Gantry.Host.Streams;
 
-namespace Gantry.Ingress.Routing;
+namespace Gantry.Ingress.Connections;
 
 /// <summary>
 /// Sends each part of a request body when it arrives. <see cref="SocketsHttpHandler"/> would wait until its buffer is
