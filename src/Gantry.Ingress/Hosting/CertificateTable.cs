@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Gantry.Http;
 using Gantry.Model.Ingress;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
@@ -28,9 +29,12 @@ internal sealed class CertificateTable
                 _challengeCertificates.TryGetValue(GetServerName(context), out var challengeCertificate)
                 && TlsAlpnChallengeCertificate.IsRequestedBy(context.Connection)
                     ? challengeCertificate.Options
-                    : CreateOptions(
-                        GetServerName(context),
-                        [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11]
+                    : TlsServerPolicy.Apply(
+                        CreateOptions(
+                            GetServerName(context),
+                            [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11]
+                        ),
+                        context.ClientHelloInfo
                     )
             ),
         };
@@ -74,9 +78,6 @@ internal sealed class CertificateTable
             ServerCertificateContext = Find(host)
                 ?? throw new AuthenticationException("There is no certificate for this host."),
             ApplicationProtocols = protocols,
-
-            // Set explicitly, or the machine's OpenSSL settings would decide.
-            EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
         };
 
     private SslStreamCertificateContext? Find(string host)

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Security;
-using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Gantry.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace Gantry.Manager.Crypto;
@@ -29,27 +29,7 @@ internal sealed class ServerCertificateProvider(
         new()
         {
             OnConnection = connection => new ValueTask<SslServerAuthenticationOptions>(
-                new SslServerAuthenticationOptions
-                {
-                    ServerCertificateContext = FindOther(connection.ClientHelloInfo.ServerName) ?? GetCurrent(),
-                    ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
-
-                    // Set explicitly, or the machine's OpenSSL settings would decide.
-                    EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
-
-                    // Requested here, but checked with each request: a node with an invalid certificate gets a response
-                    // that says why, which a failed handshake cannot. Users connect without one.
-                    ClientCertificateRequired = true,
-                    CertificateChainPolicy = new X509ChainPolicy
-                    {
-                        TrustMode = X509ChainTrustMode.CustomRootTrust,
-                        RevocationMode = X509RevocationMode.NoCheck,
-                        DisableCertificateDownloads = true,
-                    },
-#pragma warning disable CA5359 // This end is the server; NodeAuthenticator checks.
-                    RemoteCertificateValidationCallback = static (_, _, _, _) => true,
-#pragma warning restore CA5359
-                }
+                TlsServerPolicy.Apply(CreateOptions(connection.ClientHelloInfo.ServerName), connection.ClientHelloInfo)
             ),
         };
 
@@ -70,6 +50,26 @@ internal sealed class ServerCertificateProvider(
             return _presented.Context;
         }
     }
+
+    private SslServerAuthenticationOptions CreateOptions(string serverName) =>
+        new()
+        {
+            ServerCertificateContext = FindOther(serverName) ?? GetCurrent(),
+            ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
+
+            // Requested here, but checked with each request: a node with an invalid certificate gets a response
+            // that says why, which a failed handshake cannot. Users connect without one.
+            ClientCertificateRequired = true,
+            CertificateChainPolicy = new X509ChainPolicy
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                RevocationMode = X509RevocationMode.NoCheck,
+                DisableCertificateDownloads = true,
+            },
+#pragma warning disable CA5359 // This end is the server; NodeAuthenticator checks.
+            RemoteCertificateValidationCallback = static (_, _, _, _) => true,
+#pragma warning restore CA5359
+        };
 
     // The previous certificate is not disposed: new connections may still be using it.
     private IssuedServerCertificate Issue(DateTimeOffset now)
