@@ -138,7 +138,15 @@ public sealed partial class IngressServer(
     {
         _listeners.Configure(kestrel);
         if (sockets.Http is { } plain)
-            kestrel.ListenHandle(plain, UseConnectionMiddleware);
+        {
+            var http2 = new CleartextHttp2Middleware(kestrel, time);
+            kestrel.ListenHandle(plain, listen =>
+            {
+                UseConnectionMiddleware(listen);
+                listen.Use(next => connection => http2.InvokeAsync(connection, next));
+            });
+        }
+
         if (sockets.Https is { } secure)
         {
             kestrel.ListenHandle(secure, listen =>

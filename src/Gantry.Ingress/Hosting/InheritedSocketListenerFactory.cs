@@ -28,19 +28,29 @@ internal sealed class InheritedSocketListenerFactory(ILoggerFactory logs, TimePr
         logs.CreateLogger<InheritedSocketListenerFactory>()
     );
 
-    public bool CanBind(EndPoint endpoint) => endpoint is FileHandleEndPoint;
+    public bool CanBind(EndPoint endpoint) =>
+        endpoint is FileHandleEndPoint || endpoint == CleartextHttp2Middleware.Unbound;
 
-    public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-        ValueTask.FromResult<IConnectionListener>(
-            new Listener(
-                new Socket(new SafeSocketHandle((nint)((FileHandleEndPoint)endpoint).FileHandle, ownsHandle: true)),
-                endpoint,
-                _connections,
-                time
-            )
-        );
+    public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
+    {
+        if (endpoint is not FileHandleEndPoint inherited)
+            return ValueTask.FromResult<IConnectionListener>(new EmptyListener(endpoint));
+        var socket = new Socket(new SafeSocketHandle((nint)inherited.FileHandle, ownsHandle: true));
+        return ValueTask.FromResult<IConnectionListener>(new Listener(socket, endpoint, _connections, time));
+    }
 
     public void Dispose() => _connections.Dispose();
+
+    private sealed class EmptyListener(EndPoint endpoint) : IConnectionListener
+    {
+        public EndPoint EndPoint => endpoint;
+
+        public ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default) => default;
+
+        public ValueTask UnbindAsync(CancellationToken cancellationToken = default) => default;
+
+        public ValueTask DisposeAsync() => default;
+    }
 
     private sealed class Listener(
         Socket socket,
