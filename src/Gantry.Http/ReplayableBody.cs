@@ -3,8 +3,7 @@ using Gantry.Host.Streams;
 namespace Gantry.Http;
 
 /// <summary>Passes a request body on as it arrives, and keeps a copy of a short one for another attempt.</summary>
-/// <param name="onRead">Called after each read from the client, with the number of bytes read; 0 at the end.</param>
-public sealed class ReplayableBody(Stream body, Action<int>? onRead = null) : UnseekableStream
+public sealed class ReplayableBody(Stream body) : UnseekableStream
 {
     private const int MaxKeptBytes = 64 << 10;
 
@@ -13,7 +12,13 @@ public sealed class ReplayableBody(Stream body, Action<int>? onRead = null) : Un
 
     public override bool CanWrite => false;
 
-    public long KeptBytes => _copy?.Length ?? 0;
+    /// <summary>Called for each part that arrives from the client, with the size of the copy in bytes.</summary>
+    public Action<long>? OnProgress { get; init; }
+
+    /// <summary>Called when all of the body has arrived.</summary>
+    public Action? OnEnd { get; init; }
+
+    private long KeptBytes => _copy?.Length ?? 0;
 
     /// <returns>False if a part of the body has been passed on without a copy.</returns>
     public bool TryRewind()
@@ -34,7 +39,10 @@ public sealed class ReplayableBody(Stream body, Action<int>? onRead = null) : Un
         if (KeptBytes + count > MaxKeptBytes)
             _copy = null;
         _copy?.Write(buffer.Span[..count]);
-        onRead?.Invoke(count);
+        if (count > 0)
+            OnProgress?.Invoke(KeptBytes);
+        else
+            OnEnd?.Invoke();
         return count;
     }
 }

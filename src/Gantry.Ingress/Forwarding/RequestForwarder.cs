@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Http;
 using Gantry.Ingress.Routing;
 using Gantry.Model.Ingress;
 using Microsoft.AspNetCore.Http;
@@ -33,6 +34,7 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
                 $"Service {route.Upstream.Service} has no ready task."
             );
 
+        ConnectionBudget.Exempt(http);
         var attempts = RequestAttempts.ForRequest(http, route, time);
         var outcome = AttemptOutcome.Refused;
         while (attempts.BeginNext() is { } destination)

@@ -1,4 +1,5 @@
 using System.Text;
+using Gantry.Http;
 using Gantry.Ingress.Routing;
 using Gantry.Model.Ingress;
 using Microsoft.AspNetCore.Http;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Gantry.Host.Files;
+using Gantry.Http;
 using Gantry.Ingress.Forwarding;
 using Gantry.Ingress.Routing;
 using Gantry.Model.Ingress;
@@ -35,12 +36,19 @@ public sealed partial class IngressServer(
 {
     private const long MaxAccessLogBytes = 32 << 20;
 
+    /// <summary>Browsers keep idle connections open for minutes.</summary>
+    private const int MaxIdleConnections = 8192;
+
+    /// <summary>The budget has room for this many requests with the largest headers.</summary>
+    private const int LargeRequestsInBudget = 8;
+
     private readonly ILogger _log = logs.CreateLogger<IngressServer>();
     private readonly SemaphoreSlim _applyLock = new(1);
     private readonly IngressRouteTableBuilder _tables = new(time);
     private readonly CertificateTable _certificates = new();
     private readonly ServiceRequestCounters _counters = new(time);
     private readonly PublicListenerOptions _listeners = new();
+    private readonly ConnectionBudget _budget = new(MaxIdleConnections, time, logs.CreateLogger<ConnectionBudget>());
     private readonly ProxyProtocolMiddleware _proxyProtocol = new(time);
     private readonly TaskCompletionSource _privilegesDropped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private RequestHandler? _handler;
@@ -60,6 +68,7 @@ public sealed partial class IngressServer(
             time
         );
         var http3 = Http3Listener.CreateForSocket(sockets.Https, folder, time, _log);
+        open.Use(ConnectionBudget.ServeRequestAsync);
         open.Use(
             (context, next) =>
             {
@@ -166,13 +175,15 @@ public sealed partial class IngressServer(
     }
 
     private void UseConnectionMiddleware(ListenOptions listen) =>
-        listen.Use(next =>
-            async connection =>
-            {
-                await _privilegesDropped.Task;
-                await _proxyProtocol.InvokeAsync(connection, next);
-            }
-        );
+        listen
+            .Use(next => connection => _budget.ServeConnectionAsync(connection, next))
+            .Use(next =>
+                async connection =>
+                {
+                    await _privilegesDropped.Task;
+                    await _proxyProtocol.InvokeAsync(connection, next);
+                }
+            );
 
     private WebApplication BuildQuicApplication(IPEndPoint address)
     {
@@ -274,7 +285,12 @@ public sealed partial class IngressServer(
         await _applyLock.WaitAsync(ct);
         try
         {
-            _listeners.Use(next.Limits ?? IngressLimits.Default);
+            var limits = next.Limits ?? IngressLimits.Default;
+            _listeners.Use(limits);
+            _budget.MaxBytes = Math.Max(
+                ConnectionBudget.DefaultMaxBytes,
+                (long)LargeRequestsInBudget * limits.MaxHeaderBytes
+            );
             _proxyProtocol.Use(next.ProxyProtocolPeers ?? []);
             _certificates.Use(next.Certificates, next.Challenges);
             _handler!.Use(_tables.Build(next), next);

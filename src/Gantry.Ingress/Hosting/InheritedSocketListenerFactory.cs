@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Gantry.Http;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
@@ -24,7 +25,7 @@ internal sealed class InheritedSocketListenerFactory(ILoggerFactory logs, TimePr
     private static readonly TimeSpan RequestGracePeriod = TimeSpan.FromSeconds(5);
 
     private readonly SocketConnectionContextFactory _connections = new(
-        new SocketConnectionFactoryOptions(),
+        new SocketConnectionFactoryOptions { MaxReadBufferSize = ConnectionBudget.MaxReadAheadBytes },
         logs.CreateLogger<InheritedSocketListenerFactory>()
     );
 

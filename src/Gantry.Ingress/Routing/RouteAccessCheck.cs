@@ -1,5 +1,6 @@
 using System.Net;
 using System.Threading.RateLimiting;
+using Gantry.Http;
 using Gantry.Model.Ingress;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -96,7 +97,7 @@ internal sealed class RouteAccessCheck(IngressRoute rule, HtpasswdFile? password
     {
         try
         {
-            using var lease = _limiter!.AttemptAcquire(client);
+            using var lease = _limiter!.AttemptAcquire(ClientAddress.ToRateLimitKey(client));
             return lease.IsAcquired;
         }
         catch (ObjectDisposedException)

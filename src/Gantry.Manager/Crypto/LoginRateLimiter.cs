@@ -1,5 +1,5 @@
 using System.Net;
-using System.Net.Sockets;
+using Gantry.Http;
 
 namespace Gantry.Manager.Crypto;
 
@@ -25,7 +25,11 @@ internal sealed class LoginRateLimiter(TimeProvider time)
     /// <returns>How long the client must wait, or null if it may try to log in now.</returns>
     public TimeSpan? Begin(IPAddress? client, string user)
     {
-        var (address, name, now) = (GetSourceKey(client), user.GetHashCode(StringComparison.Ordinal), time.GetUtcNow());
+        var (address, name, now) = (
+            ClientAddress.ToRateLimitKey(client),
+            user.GetHashCode(StringComparison.Ordinal),
+            time.GetUtcNow()
+        );
         lock (_lock)
         {
             var (ofAddress, ofUser) = (GetAttempts(_ofAddresses, address, now), GetAttempts(_ofUsers, name, now));
@@ -42,7 +46,7 @@ internal sealed class LoginRateLimiter(TimeProvider time)
     {
         lock (_lock)
         {
-            RemoveAttempt(_ofAddresses, GetSourceKey(client));
+            RemoveAttempt(_ofAddresses, ClientAddress.ToRateLimitKey(client));
             RemoveAttempt(_ofUsers, user.GetHashCode(StringComparison.Ordinal));
         }
     }
@@ -66,17 +70,6 @@ internal sealed class LoginRateLimiter(TimeProvider time)
     {
         if (attempts.GetValueOrDefault(key) is { } known)
             attempts[key] = known with { Count = known.Count - 1 };
-    }
-
-    private static IPAddress GetSourceKey(IPAddress? client)
-    {
-        if (client is null || client.IsIPv4MappedToIPv6)
-            return client?.MapToIPv4() ?? IPAddress.None;
-        if (client.AddressFamily != AddressFamily.InterNetworkV6)
-            return client;
-        var bytes = client.GetAddressBytes();
-        bytes.AsSpan(8).Clear();
-        return new IPAddress(bytes);
     }
 
     private sealed record Attempts(int Count, DateTimeOffset Until);

@@ -44,7 +44,7 @@ internal static class ControlApiRoutes
         var deniedRequests = app.Services.GetRequiredService<DeniedRequestRecorder>();
         var jwts = app.Services.GetRequiredService<JwtAuthenticator>();
         var refusals = new DeniedNodeRequestRecorder(store, time, log.CreateLogger<DeniedNodeRequestRecorder>());
-        var webhooks = new WebhookAuthenticator(credentials);
+        var webhooks = new WebhookAuthenticator(credentials, time);
         var accessCheck = new RouteAccessCheck(authenticate, credentials, store, time, refusals.Record);
         var telemetry = new RequestTelemetry(time);
         app.Use(next => http => telemetry.InvokeAsync(http, next));

@@ -1,3 +1,4 @@
+using Gantry.Http;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -21,8 +22,10 @@ internal static class WebApplications
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(logs).AddRoutingCore();
         builder.Services.Configure<SocketTransportOptions>(options =>
-            options.CreateBoundListenSocket = ControlSocket.Bind
-        );
+        {
+            options.CreateBoundListenSocket = ControlSocket.Bind;
+            options.MaxReadBufferSize = ConnectionBudget.MaxReadAheadBytes;
+        });
         builder
             .WebHost.UseKestrelCore()
             .ConfigureKestrel(kestrel =>

@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Http;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Hosting;
@@ -20,6 +21,10 @@ namespace Gantry.Nodes.Managers;
 /// <summary>The server's listeners: the control API on its unix socket and over TLS, and telemetry.</summary>
 internal sealed class ServerListeners : IAsyncDisposable
 {
+    /// <summary>For all ports together. A worker's connection does not count, because it always has a request.</summary>
+    private const int MaxIdleConnections = 1024;
+
+    private readonly ConnectionBudget _budget;
     private readonly ServerSettings _settings;
     private readonly NodePlatform _platform;
     private readonly WebApplication _control;
@@ -40,6 +45,7 @@ internal sealed class ServerListeners : IAsyncDisposable
     {
         (_settings, _platform) = (settings, platform);
         var (time, logs) = (platform.Time, platform.Logs);
+        _budget = new ConnectionBudget(MaxIdleConnections, time, logs.CreateLogger<ConnectionBudget>());
         ControlApiRoutes.RefuseBareLineFeeds();
         _control = WebApplications.Build(
             logs,
@@ -59,6 +65,8 @@ internal sealed class ServerListeners : IAsyncDisposable
             )
         );
 
+        _control.Use(ConnectionBudget.ServeRequestAsync);
+
         // The follower that forwards a request has checked the name, which is its own.
         var hosts = new HostHeaderCheck([.. GetOwnNames()]);
         _control.Use(next => http => ForwardedRequest.IsClaimed(http) ? router.ServeControlAsync(http) : next(http));
@@ -69,9 +77,10 @@ internal sealed class ServerListeners : IAsyncDisposable
 
         _telemetry = WebApplications.Build(
             logs,
-            kestrel => kestrel.Listen(settings.TelemetryListen),
+            kestrel => kestrel.Listen(settings.TelemetryListen, UseBudget),
             platform.Transport.AddListenerServices
         );
+        _telemetry.Use(ConnectionBudget.ServeRequestAsync);
 
         // On another address telemetry is open to anyone who can reach it, and Prometheus may know the machine by any
         // name.
@@ -151,10 +160,14 @@ internal sealed class ServerListeners : IAsyncDisposable
 
         void ListenWithTls(ListenOptions listen)
         {
+            UseBudget(listen);
             listen.Use(next => connection => HttpsRedirect.InvokeAsync(connection, next));
             listen.UseHttps(certificate.Handshakes);
         }
     }
+
+    private void UseBudget(ListenOptions listen) =>
+        listen.Use(next => connection => _budget.ServeConnectionAsync(connection, next));
 
     private IEnumerable<string> GetOwnNames() =>
         [

@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Http;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Transport;
 using Gantry.Model.Managers;
@@ -15,9 +16,6 @@ namespace Gantry.Nodes.Replication;
 /// </summary>
 internal sealed class LeaderProxy(IHttpForwarder forwarder, HttpsManagerClient node) : IDisposable
 {
-    /// <summary>A body up to this size is kept in memory, so that the request can be sent to the next leader.</summary>
-    private const int MaxBufferedBytes = 1 << 20;
-
     /// <summary>How long a former leader may take to answer a request that cannot be repeated.</summary>
     private static readonly TimeSpan ResponseGrace = TimeSpan.FromSeconds(1);
 
@@ -34,7 +32,7 @@ internal sealed class LeaderProxy(IHttpForwarder forwarder, HttpsManagerClient n
     /// <returns>False if the request is unanswered, and can safely be sent again.</returns>
     public async Task<bool> TryForwardAsync(HttpContext http, LeaderContact leader)
     {
-        var canResend = await TryBufferAsync(http);
+        PrepareBody(http);
         var isRepeatable =
             HttpMethods.IsGet(http.Request.Method) || http.Request.Headers.ContainsKey("Idempotency-Key");
         var transformer = new Transformer();
@@ -54,8 +52,7 @@ internal sealed class LeaderProxy(IHttpForwarder forwarder, HttpsManagerClient n
             return true;
 
         http.Response.Clear();
-        if (http.Request.Body is MemoryStream body)
-            http.Request.Body = new MemoryStream(body.ToArray());
+        var canResend = http.Request.Body is not ReplayableBody body || body.TryRewind();
         var wasNotSent =
             http.GetForwarderErrorFeature()?.Exception is HttpRequestException
             {
@@ -69,21 +66,32 @@ internal sealed class LeaderProxy(IHttpForwarder forwarder, HttpsManagerClient n
 
     public void Dispose() => _pool?.Dispose();
 
-    private static async Task<bool> TryBufferAsync(HttpContext http)
+    /// <summary>
+    /// Lets the body pass as it arrives, with a copy of a short one for the next leader. Only the leader can check
+    /// credentials, and it answers strangers at once. So a request leaves the budget when it is complete.
+    /// </summary>
+    private static void PrepareBody(HttpContext http)
     {
+        var request = http.Request;
+        if (request.Body is ReplayableBody)
+            return;
+        if (http.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == false)
+        {
+            // The HTTP client repeats a request without content by itself if the connection ends.
+            if (!HttpMethods.IsGet(request.Method) && !HttpMethods.IsConnect(request.Method))
+                request.ContentLength = 0;
+            ConnectionBudget.Exempt(http);
+            return;
+        }
+
         // The leader applies the limit of the route.
         if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
             limit.MaxRequestBodySize = null;
-        if (http.Request is { ContentLength: > 0 and <= MaxBufferedBytes, Body: not MemoryStream })
+        request.Body = new ReplayableBody(request.Body)
         {
-            var body = new MemoryStream();
-            await http.Request.Body.CopyToAsync(body, http.RequestAborted);
-            body.Position = 0;
-            http.Request.Body = body;
-        }
-
-        return http.Request.Body is MemoryStream
-            || http.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == false;
+            OnProgress = keptBytes => ConnectionBudget.ReportProgress(http, keptBytes),
+            OnEnd = () => ConnectionBudget.Exempt(http),
+        };
     }
 
     // Connections of an earlier term may be dead. Disposing their pool lets requests in progress finish.

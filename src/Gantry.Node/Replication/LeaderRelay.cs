@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Gantry.Http;
 using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.Transport;
 using Gantry.Worker.Session.Https;
@@ -25,6 +26,7 @@ internal static class LeaderRelay
             return;
         }
 
+        ConnectionBudget.Exempt(http);
         using var relay = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, leader.Replaced);
         try
         {

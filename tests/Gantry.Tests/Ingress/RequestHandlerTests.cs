@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Builder;
 
 namespace Gantry.Tests.Ingress;
 
-/// <summary>Requests through a real listener to tasks that answer, reset, or are not there.</summary>
+/// <summary>Requests through a real listener to tasks that answer, or are not there.</summary>
 public sealed class RequestHandlerTests : IAsyncLifetime
 {
     private const string Echo = "echo";
@@ -102,6 +102,27 @@ public sealed class RequestHandlerTests : IAsyncLifetime
             ("200 hello", "429 Too many requests. Try again later."),
             (first, await RequestAsync("GET", null))
         );
+    }
+
+    [Theory]
+    [InlineData("2001:db8:0:1::1", "2001:db8:0:1:ffff::2", true)]
+    [InlineData("2001:db8:0:1::1", "2001:db8:0:2::1", false)]
+    [InlineData("192.0.2.1", "192.0.2.2", false)]
+    public async Task The_rate_limit_counts_an_IPv6_network_as_one_client(string first, string second, bool isLimited)
+    {
+        var route = new IngressRoute(Task("127.0.0.2", 0, "hello"))
+        {
+            RateLimit = new RateLimit(1, TimeSpan.FromHours(1)),
+        };
+        var config = CreateConfig([route], "127.0.0.2") with { TrustedProxies = ["127.0.0.0/8"] };
+        _handler.Use(_tables.Build(config), config);
+
+        await AskAsAsync(first);
+
+        Assert.Equal(isLimited, await AskAsAsync(second) != "hello");
+
+        Task<string> AskAsAsync(string client) =>
+            AskRawAsync($"GET / HTTP/1.1\r\nHost: a.test\r\nX-Forwarded-For: {client}\r\nConnection: close\r\n\r\n");
     }
 
     [Theory]
@@ -202,10 +223,8 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     }
 
     /// <param name="port">0: a free one.</param>
-    /// <param name="answer">
-    /// Null: it reads the request and resets the connection. <see cref="Echo"/>: it answers with the request.
-    /// </param>
-    private int Task(string address, int port, string? answer)
+    /// <param name="answer"><see cref="Echo"/>: it answers with the request.</param>
+    private int Task(string address, int port, string answer)
     {
         var listener = new TcpListener(IPAddress.Parse(address), port);
         _tasks.Add(listener);
@@ -214,7 +233,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
         return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 
-    private static async Task ServeAsync(TcpListener listener, string? answer)
+    private static async Task ServeAsync(TcpListener listener, string answer)
     {
         try
         {
@@ -225,9 +244,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
                 var buffer = new byte[4096];
                 var read = await stream.ReadAsync(buffer, Ct);
                 var body = answer == Echo ? Encoding.ASCII.GetString(buffer, 0, read) : answer;
-                if (body is null)
-                    client.LingerState = new LingerOption(true, 0);
-                else if (read > 0)
+                if (read > 0)
                     await stream.WriteAsync(
                         Encoding.ASCII.GetBytes(
                             $"HTTP/1.1 200 OK\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n{body}"

@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using Gantry.Http;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -6,7 +7,6 @@ using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Users;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Gantry.Manager.Features.Users;
 
@@ -52,13 +52,7 @@ internal sealed class RouteAccessCheck(
     ];
 
     /// <returns>The IP address of the client; <c>local</c> for the server's socket.</returns>
-    public static string GetClientAddress(HttpContext http) =>
-        http.Connection.RemoteIpAddress switch
-        {
-            null => "local",
-            { IsIPv4MappedToIPv6: true } mapped => mapped.MapToIPv4().ToString(),
-            var address => address.ToString(),
-        };
+    public static string GetClientAddress(HttpContext http) => ClientAddress.FromContext(http)?.ToString() ?? "local";
 
     public Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
@@ -74,17 +68,23 @@ internal sealed class RouteAccessCheck(
             return next(http);
         var caller = metadata.Access == AccessLevel.Public ? null : Admit(http, metadata);
         http.Features.Set(caller);
-        if (caller is null && http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
-            limit.MaxRequestBodySize = RequestParser.MaxPublicBodyBytes;
         if (http.Request.QueryString.HasValue && !metadata.AcceptsAnyQuery)
             RejectUnknownParameters(http.Request, metadata);
         RejectUnsupportedPrecondition(http.Request, metadata);
-        return ServeAsync(http, next, caller);
+        return caller is null ? ServePublicAsync(http, next) : ServeAsync(http, next, caller);
     }
 
-    private Task ServeAsync(HttpContext http, RequestDelegate next, Caller? caller)
+    private async Task ServePublicAsync(HttpContext http, RequestDelegate next)
     {
-        if (caller?.Credential is { } credential)
+        var body = await PublicRequestBody.ReadAsync(http, RequestParser.MaxPublicBodyBytes, time);
+        http.Request.Body = new MemoryStream(body);
+        await next(http);
+    }
+
+    private Task ServeAsync(HttpContext http, RequestDelegate next, Caller caller)
+    {
+        ConnectionBudget.Exempt(http);
+        if (caller.Credential is { } credential)
             return InvokeWithCredentialAsync(http, next, credential, caller);
         return http.Features.Get<AuthenticatedCaller>()?.HasLostAccess is { } hasLostAccess
             ? InvokeUntilAsync(http, next, hasLostAccess)

@@ -1,9 +1,9 @@
 using Gantry.Client.Routes;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Gantry.Manager.Features.Users;
 
@@ -13,7 +13,7 @@ namespace Gantry.Manager.Features.Users;
 /// because a captured request can be replayed.
 /// source: https://docs.github.com/webhooks/using-webhooks/validating-webhook-deliveries
 /// </summary>
-internal sealed class WebhookAuthenticator(CredentialOperations credentials)
+internal sealed class WebhookAuthenticator(CredentialOperations credentials, TimeProvider time)
 {
     public const string KeyParameter = "key";
 
@@ -44,14 +44,7 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials)
         }
 
         var signature = http.Request.Headers[Header].ToString();
-        var body = await ReadAsync(http);
-        var isPoll = http.GetEndpoint()?.DisplayName == PollRoute;
-        if (
-            !RandomId.TryParse(key, out var id)
-            || !signature.StartsWith(Algorithm, StringComparison.Ordinal)
-            || credentials.Authenticate(new CredentialId(id), signature[Algorithm.Length..], body, isPoll)
-                is not { } caller
-        )
+        if (await AuthenticateAsync(http, key, signature) is not { } caller)
             throw ApiProblemFactory.CreateUnauthorized(
                 $"The signature of this webhook does not match access key '{key}'. Set the secret of the webhook to the complete text that 'gantry key create' printed. {Header} must contain the HMAC-SHA-256 of the body."
             );
@@ -63,12 +56,18 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials)
         await next(http);
     }
 
-    private static async Task<byte[]> ReadAsync(HttpContext http)
+    /// <returns>Null if the key or the signature is wrong.</returns>
+    private async Task<Caller?> AuthenticateAsync(HttpContext http, string key, string signature)
     {
-        if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
-            limit.MaxRequestBodySize = MaxBytes;
-        using var body = new MemoryStream();
-        await http.Request.Body.CopyToAsync(body, http.RequestAborted);
-        return body.ToArray();
+        // Anybody can send a webhook, so its large body is read only for a key that exists.
+        if (
+            !RandomId.TryParse(key, out var id)
+            || !signature.StartsWith(Algorithm, StringComparison.Ordinal)
+            || credentials.FindCurrentCaller(new CredentialId(id)) is null
+        )
+            return null;
+        var body = await PublicRequestBody.ReadAsync(http, MaxBytes, time);
+        var isPoll = http.GetEndpoint()?.DisplayName == PollRoute;
+        return credentials.Authenticate(new CredentialId(id), signature[Algorithm.Length..], body, isPoll);
     }
 }

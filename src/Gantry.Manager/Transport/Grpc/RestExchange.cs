@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Gantry.Host.Streams;
+using Gantry.Http;
 using Gantry.Model.Api;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -71,6 +72,7 @@ internal sealed class RestExchange
         http.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(_stream));
         http.Features.Set<IHttpRequestLifetimeFeature>(this);
         http.Features.Set<IHttpRequestBodyDetectionFeature>(this);
+        ConnectionBudget.Share(call, http);
         var rest = http.Request;
         (rest.Protocol, rest.Scheme, rest.Method) = (HttpProtocol.Http11, call.Request.Scheme, request.Method);
         (rest.Path, rest.QueryString) = (new PathString(request.Path), request.Query);

@@ -88,14 +88,12 @@ public sealed class ProblemTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var response = await rig.SendAsync(
-            HttpMethod.Post,
-            path,
-            new string(' ', 65_537),
-            ("X-Caller", "nobody")
+        // The server refuses the length, and does not wait for a body.
+        var response = await rig.SendRawAsync(
+            $"POST {path} HTTP/1.1\r\nHost: localhost\r\nX-Caller: nobody\r\nContent-Length: 65537\r\nConnection: close\r\n\r\n"
         );
 
-        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, response.StatusCode);
+        Assert.StartsWith("HTTP/1.1 413", response, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -76,7 +76,7 @@ public sealed class WebhookTests
         Assert.StartsWith(
             "HTTP/1.1 413 ",
             await rig.SendRawAsync(
-                $"POST /v1/stacks/shop/redeploy?key={key.Id} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2000000\r\nConnection: close\r\n\r\n"
+                $"POST /v1/stacks/shop/redeploy?key={key.Id} HTTP/1.1\r\nHost: localhost\r\nX-Hub-Signature-256: {signed}\r\nContent-Length: 2000000\r\nConnection: close\r\n\r\n"
             ),
             StringComparison.Ordinal
         );
@@ -98,6 +98,20 @@ public sealed class WebhookTests
             using var response = await DeliverAsync(rig, by, body, signature ?? "");
             return response.StatusCode;
         }
+    }
+
+    [Fact]
+    public async Task A_delivery_for_an_unknown_key_is_refused_before_its_body_is_asked_for()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var key = await KeyAsync(rig, "deployer:shop");
+        var unknown = new string([.. $"{key.Id}".Reverse()]);
+
+        var response = await rig.SendRawAsync(
+            $"POST /v1/stacks/shop/redeploy?key={unknown} HTTP/1.1\r\nHost: localhost\r\nX-Hub-Signature-256: sha256=0\r\nContent-Length: 1\r\nExpect: 100-continue\r\nConnection: close\r\n\r\na"
+        );
+
+        Assert.StartsWith("HTTP/1.1 401 ", response, StringComparison.Ordinal);
     }
 
     private static string ComputeSignature(EncodedCredential key, string body) =>

@@ -1,0 +1,192 @@
+using System.IO.Pipelines;
+using System.Net;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Http;
+
+/// <summary>
+/// Estimates what one connection holds for a stranger, and charges that to the budget. The requests of HTTP/2 share their
+/// connection, so received bytes count only as far as they can belong to a request that is not exempt. Thread-safe.
+/// </summary>
+internal sealed class BudgetedConnection(ConnectionContext context, ConnectionBudget budget, TimeProvider time)
+{
+    /// <summary>Enough for a handshake and an ordinary request. The limit of connections bounds the sum of these.</summary>
+    private const int FreeBytes = 8 << 10;
+
+    /// <summary>Kestrel reads on while a request waits for a thread, so a body can arrive before its request begins.</summary>
+    private const int MaxEarlyBytes = 1 << 20;
+
+    private readonly Lock _lock = new();
+
+    /// <summary>The open requests that are not exempt.</summary>
+    private readonly List<BudgetedRequest> _charged = [];
+    private int _exemptRequests;
+    private long _headerBytes;
+    private long _maxBodyBytes;
+    private long _receivedBytes;
+
+    /// <summary>The rest of a refused body, which the server reads without keeping it.</summary>
+    private long _discardedBytes;
+    private long _since = time.GetTimestamp();
+    private bool _isClosed;
+    private ConnectionUsage _usage;
+
+    public EndPoint? RemoteEndPoint => context.RemoteEndPoint;
+
+    public ConnectionUsage Usage
+    {
+        get
+        {
+            lock (_lock)
+                return _usage;
+        }
+    }
+
+    /// <summary>Starts to count the connection and its input.</summary>
+    public void Open()
+    {
+        var input = new CountingPipeReader(context.Transport.Input, CountReceived);
+        context.Transport = new Transport(input, context.Transport.Output);
+        context.Features.Set(this);
+        lock (_lock)
+            UpdateUsage();
+        budget.Enforce();
+    }
+
+    public void Close()
+    {
+        lock (_lock)
+        {
+            _isClosed = true;
+            UpdateUsage();
+        }
+    }
+
+    public BudgetedRequest BeginRequest(HttpContext http)
+    {
+        var request = new BudgetedRequest(this, http);
+        lock (_lock)
+        {
+            _charged.Add(request);
+            _headerBytes += request.HeaderBytes;
+            _maxBodyBytes += request.MaxBodyBytes;
+            _discardedBytes = 0;
+            UpdateUsage();
+        }
+
+        budget.Enforce();
+        return request;
+    }
+
+    public void Exempt(BudgetedRequest request)
+    {
+        lock (_lock)
+        {
+            if (!TryRelease(request))
+                return;
+            request.IsExempt = true;
+            _exemptRequests++;
+            UpdateUsage();
+        }
+    }
+
+    public void End(BudgetedRequest request)
+    {
+        lock (_lock)
+        {
+            if (request.IsExempt)
+                _exemptRequests--;
+            else if (request.Http1BodyBytes is { } length)
+                _discardedBytes = Math.Max(0, length - _receivedBytes);
+            if (!TryRelease(request))
+                _receivedBytes = Math.Min(_receivedBytes, _maxBodyBytes);
+            if (_charged.Count == 0)
+                _since = time.GetTimestamp();
+            UpdateUsage();
+        }
+    }
+
+    public void ReportProgress(long keptBytes)
+    {
+        lock (_lock)
+        {
+            if (_charged.Count != 1)
+                return;
+            _receivedBytes = keptBytes;
+            _since = time.GetTimestamp();
+            UpdateUsage();
+        }
+    }
+
+    /// <summary>Closes the connection. If it has an exempt request, only its other requests end.</summary>
+    public void Evict()
+    {
+        lock (_lock)
+        {
+            if (_exemptRequests == 0)
+            {
+                _isClosed = true;
+                context.Abort(new ConnectionAbortedException("The budget for clients without credentials is used up."));
+            }
+            else
+            {
+                // A request leaves the list under this lock before Kestrel reuses its context.
+                foreach (var request in _charged.ToArray())
+                {
+                    TryRelease(request);
+                    request.Abort();
+                }
+            }
+
+            UpdateUsage();
+        }
+    }
+
+    private void CountReceived(long bytes)
+    {
+        lock (_lock)
+        {
+            var discarded = Math.Min(bytes, _discardedBytes);
+            _discardedBytes -= discarded;
+            if (_receivedBytes == 0 && _charged.Count == 0)
+                _since = time.GetTimestamp();
+            _receivedBytes += bytes - discarded;
+            UpdateUsage();
+        }
+
+        budget.Enforce();
+    }
+
+    private bool TryRelease(BudgetedRequest request)
+    {
+        if (!_charged.Remove(request))
+            return false;
+        _headerBytes -= request.HeaderBytes;
+        _maxBodyBytes -= request.MaxBodyBytes;
+        _receivedBytes = Math.Min(_receivedBytes, _maxBodyBytes);
+        return true;
+    }
+
+    private void UpdateUsage()
+    {
+        var heldBytes = _receivedBytes;
+        if (_exemptRequests > 0)
+        {
+            _receivedBytes = Math.Min(_receivedBytes, _maxBodyBytes + MaxEarlyBytes);
+            heldBytes = Math.Min(_receivedBytes, _maxBodyBytes);
+        }
+
+        var bytes = Math.Max(0, heldBytes + _headerBytes - FreeBytes);
+        var usage = _isClosed ? default : new ConnectionUsage(bytes, _exemptRequests == 0 ? 1 : 0, _since);
+        budget.Add(usage.Bytes - _usage.Bytes, usage.Connections - _usage.Connections);
+        _usage = usage;
+    }
+
+    private sealed record Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+}
+
+/// <summary>What a connection is charged.</summary>
+/// <param name="Connections">0 while it has an exempt request, otherwise 1.</param>
+/// <param name="Since">The timestamp at which it became idle, or began to receive what it holds.</param>
+internal readonly record struct ConnectionUsage(long Bytes, int Connections, long Since);

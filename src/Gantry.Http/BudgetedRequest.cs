@@ -1,0 +1,56 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Gantry.Http;
+
+/// <summary>An open request of a <see cref="BudgetedConnection"/>, and the most that it can hold.</summary>
+internal sealed class BudgetedRequest
+{
+    /// <summary>Roughly Kestrel's objects for one stream of HTTP/2.</summary>
+    private const int StreamBytes = 8 << 10;
+
+    /// <summary>Without a length: the largest body that anybody may send, which is also more than a stream's window.</summary>
+    private const int MaxUnknownBodyBytes = 1 << 20;
+
+    private readonly HttpContext _http;
+
+    public BudgetedRequest(BudgetedConnection connection, HttpContext http)
+    {
+        Connection = connection;
+        _http = http;
+        var request = http.Request;
+        if (http.Features.GetRequiredFeature<IHttpRequestBodyDetectionFeature>().CanHaveBody)
+            MaxBodyBytes = Math.Min(request.ContentLength ?? MaxUnknownBodyBytes, MaxUnknownBodyBytes);
+        if (!HttpProtocol.IsHttp2(request.Protocol))
+        {
+            Http1BodyBytes = request.ContentLength;
+            return;
+        }
+
+        HeaderBytes = StreamBytes + http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Length;
+        foreach (var (name, values) in request.Headers)
+        {
+            foreach (var value in values)
+                HeaderBytes += name.Length + value!.Length;
+        }
+    }
+
+    public BudgetedConnection Connection { get; }
+
+    /// <summary>For HTTP/2, whose headers are larger in memory than on the wire; otherwise 0.</summary>
+    public long HeaderBytes { get; }
+
+    public long MaxBodyBytes { get; }
+
+    /// <summary>The announced length of an HTTP/1 body, which the server reads even if it refuses the request.</summary>
+    public long? Http1BodyBytes { get; }
+
+    /// <summary>Guarded by the connection's lock.</summary>
+    public bool IsExempt { get; set; }
+
+    public void Exempt() => Connection.Exempt(this);
+
+    public void End() => Connection.End(this);
+
+    public void Abort() => _http.Abort();
+}

@@ -1,0 +1,43 @@
+using Gantry.Model.Threading;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Gantry.Manager.Transport;
+
+/// <summary>Reads the body of a request whose sender is not known yet.</summary>
+internal static class PublicRequestBody
+{
+    /// <summary>Kestrel's minimum data rate is an average, so a fast start would buy an hour of silence.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>Memory grows with what arrives, whatever length the client has announced.</summary>
+    /// <exception cref="ApiProblemException">The body is too large.</exception>
+    /// <exception cref="BadHttpRequestException">The body has not arrived in time.</exception>
+    public static async Task<byte[]> ReadAsync(HttpContext http, int maxBytes, TimeProvider time)
+    {
+        if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
+            limit.MaxRequestBodySize = maxBytes;
+        try
+        {
+            return await TimeoutRunner.RunAsync(Timeout, time, ct => CopyAsync(http.Request, ct), http.RequestAborted);
+        }
+        catch (BadHttpRequestException ex) when (ex.StatusCode == StatusCodes.Status413PayloadTooLarge)
+        {
+            throw ApiProblemFactory.CreateTooLarge($"The body is larger than the limit of {maxBytes >> 10} KiB.");
+        }
+        catch (TimeoutException)
+        {
+            throw new BadHttpRequestException(
+                $"The request body did not arrive within {Timeout.TotalSeconds:0} s.",
+                StatusCodes.Status408RequestTimeout
+            );
+        }
+    }
+
+    private static async Task<byte[]> CopyAsync(HttpRequest request, CancellationToken ct)
+    {
+        using var body = new MemoryStream();
+        await request.Body.CopyToAsync(body, ct);
+        return body.ToArray();
+    }
+}
