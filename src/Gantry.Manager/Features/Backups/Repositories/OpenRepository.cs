@@ -37,12 +37,10 @@ internal sealed record OpenRepository(
         [.. (await Storage.ListAsync($"{Folder}/{type}", ct)).Select(file => Path.GetFileName(file.Path))];
 
     public Task WriteLinesAsync(string type, string name, IEnumerable<string> lines, CancellationToken ct) =>
-        GetWritableStorage()
-            .WriteAsync(
-                $"{Folder}/{type}/{name}",
-                file => file.WriteAsync(Encoding.ASCII.GetBytes(string.Join('\n', lines) + '\n'), ct).AsTask(),
-                ct
-            );
+        WriteAsync(type, name, Encoding.ASCII.GetBytes(string.Join('\n', lines) + '\n'), ct);
+
+    public Task WriteAsync(string type, string name, byte[] content, CancellationToken ct) =>
+        GetWritableStorage().WriteAsync($"{Folder}/{type}/{name}", file => file.WriteAsync(content, ct).AsTask(), ct);
 
     public async Task<string[]> ReadLinesAsync(string type, string name, CancellationToken ct)
     {

@@ -1,6 +1,6 @@
-using System.Security.Cryptography;
 using System.Text.Json;
 using Gantry.Backup;
+using Gantry.Backup.Archive;
 using Gantry.Backup.Storage;
 using Gantry.Host.Restic;
 using Gantry.Manager.Crypto;
@@ -156,7 +156,7 @@ internal sealed class RepositoryProvider(
         if (recoveryKey.GetOrCreate() is var key && key.Id == repository.Record.RecoveryKeyId)
             return;
         var earlier = await repository.ListAsync(OpenRepository.Keys, ct);
-        await AddKeyAsync(repository, key.Export(), ct);
+        await AddRecoveryKeyAsync(repository, key, ct);
         await repository.DeleteAsync(
             OpenRepository.Keys,
             earlier.Where(id => id != repository.Restic.Repository.KeyId),
@@ -183,7 +183,7 @@ internal sealed class RepositoryProvider(
         }
         catch (ResticException ex) when (ex.IsWrongKey)
         {
-            await AddKeyAsync(repository, key.Export(), ct);
+            await AddRecoveryKeyAsync(repository, key, ct);
             throw new BackupException(
                 $"The recovery key did not open {repository.Record.Location}, and was added again. Find out who has removed it: another cluster may use this storage.",
                 ex
@@ -232,15 +232,9 @@ internal sealed class RepositoryProvider(
         return stacks;
     }
 
-    /// <returns>The ID of the new key.</returns>
-    private static async Task<string> AddKeyAsync(OpenRepository repository, string password, CancellationToken ct)
-    {
-        var earlier = await repository.ListAsync(OpenRepository.Keys, ct);
-        await repository.Restic.RunAsync(["key", "add", "--new-password-file", "/dev/stdin"], ct, password);
-        return (await repository.ListAsync(OpenRepository.Keys, ct)).Except(earlier).ToList() is [var added]
-            ? added
-            : throw new BackupException($"Another program has changed the keys of {repository.Record.Location}.");
-    }
+    // restic writes this key itself, so that a recovery depends on no code of ours.
+    private static Task<string> AddRecoveryKeyAsync(OpenRepository repository, RecoveryKey key, CancellationToken ct) =>
+        repository.Restic.RunAsync(["key", "add", "--new-password-file", "/dev/stdin"], ct, key.Export());
 
     /// <summary>In a new copy, gives all repositories of the original the access key of the restore.</summary>
     private async Task AddOriginalsAsync(CancellationToken ct)
@@ -286,8 +280,8 @@ internal sealed class RepositoryProvider(
             if (keys.Count == 0 && !creates)
                 return null;
 
-            var password = RandomNumberGenerator.GetHexString(64, lowercase: true);
-            access = access with { Password = password, KeyId = await InitializeAsync(found, keys, password, ct) };
+            var own = await InitializeAsync(found, keys, ct);
+            access = access with { Password = own.Password, KeyId = own.Id };
             record = Seal(record, access) with { RecoveryKeyId = key.Id };
             await store.UpdateAsync(
                 tx =>
@@ -308,11 +302,10 @@ internal sealed class RepositoryProvider(
         }
     }
 
-    /// <returns>The ID of the key with this password.</returns>
-    private static async Task<string> InitializeAsync(
+    /// <summary>Creates the repository if it is missing, and adds a key for this cluster's daily work.</summary>
+    private async Task<ResticKeyFile> InitializeAsync(
         OpenRepository repository,
         HashSet<string> keys,
-        string password,
         CancellationToken ct
     )
     {
@@ -325,7 +318,10 @@ internal sealed class RepositoryProvider(
                 await repository.Restic.RunAsync(["init"], ct);
             }
 
-            return await AddKeyAsync(repository, password, ct);
+            var masterKey = await repository.Restic.RunAsync(["cat", "--no-lock", "masterkey"], ct);
+            var key = ResticKeyFile.Create(masterKey, time.GetUtcNow());
+            await repository.WriteAsync(OpenRepository.Keys, key.Id, key.Content, ct);
+            return key;
         }
         catch (ResticException ex) when (ex.IsWrongKey)
         {
