@@ -18,26 +18,9 @@ internal sealed class CertificateTable
 
     private volatile Dictionary<string, TlsAlpnChallengeCertificate> _challengeCertificates = [];
 
-    /// <summary>Whether the table has ACME challenge certificates.</summary>
-    public bool HasProofs => _challengeCertificates.Count > 0;
-
     /// <summary>TLS options for a listener: the certificate is selected for each connection.</summary>
     public TlsHandshakeCallbackOptions Handshakes =>
-        new()
-        {
-            OnConnection = context => new ValueTask<SslServerAuthenticationOptions>(
-                _challengeCertificates.TryGetValue(GetServerName(context), out var challengeCertificate)
-                && TlsAlpnChallengeCertificate.IsRequestedBy(context.Connection)
-                    ? challengeCertificate.Options
-                    : TlsServerPolicy.Apply(
-                        CreateOptions(
-                            GetServerName(context),
-                            [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11]
-                        ),
-                        context.ClientHelloInfo
-                    )
-            ),
-        };
+        new() { OnConnection = context => ValueTask.FromResult(SelectOptions(context)) };
 
     /// <summary>The TLS options for HTTP/3, which ACME servers do not use.</summary>
     public TlsHandshakeCallbackOptions QuicHandshakes =>
@@ -71,6 +54,16 @@ internal sealed class CertificateTable
     // .NET decodes an international name, which certificates have in its ASCII form.
     private static string GetServerName(TlsHandshakeCallbackContext context) =>
         new HostString(context.ClientHelloInfo.ServerName).ToUriComponent();
+
+    private SslServerAuthenticationOptions SelectOptions(TlsHandshakeCallbackContext context)
+    {
+        var host = GetServerName(context);
+        var hello = ClientHello.FromConnection(context.Connection);
+        if (hello.IsAcmeChallenge && _challengeCertificates.TryGetValue(host, out var challenge))
+            return challenge.Options;
+        var options = CreateOptions(host, [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11]);
+        return TlsServerPolicy.Apply(options, hello.OffersTls13);
+    }
 
     private SslServerAuthenticationOptions CreateOptions(string host, List<SslApplicationProtocol> protocols) =>
         new()

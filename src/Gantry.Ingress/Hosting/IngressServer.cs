@@ -161,14 +161,7 @@ public sealed partial class IngressServer(
             kestrel.ListenHandle(secure, listen =>
             {
                 UseConnectionMiddleware(listen);
-                listen.Use(next =>
-                    async connection =>
-                    {
-                        if (_certificates.HasProofs)
-                            await TlsAlpnChallengeCertificate.DetectChallengeAsync(connection);
-                        await next(connection);
-                    }
-                );
+                listen.Use(next => connection => ClientHello.PeekAsync(connection, next));
                 listen.UseHttps(_certificates.Handshakes);
             });
         }

@@ -29,7 +29,7 @@ internal sealed class ServerCertificateProvider(
         new()
         {
             OnConnection = connection => new ValueTask<SslServerAuthenticationOptions>(
-                TlsServerPolicy.Apply(CreateOptions(connection.ClientHelloInfo.ServerName), connection.ClientHelloInfo)
+                TlsServerPolicy.Apply(CreateOptions(connection.ClientHelloInfo.ServerName))
             ),
         };
 
