@@ -18,6 +18,7 @@ internal sealed partial class Http1RequestStream(Stream inner, TaskSocketStream 
 
     /// <summary>A read waits on an idle connection, and may end while the next request begins.</summary>
     private readonly Lock _lock = new();
+    private ResponseHeadRepairer _head;
     private object? _request;
     private long _requestStart;
     private bool _isReused;
@@ -72,12 +73,16 @@ internal sealed partial class Http1RequestStream(Stream inner, TaskSocketStream 
         }
     }
 
-    private void Observe(ReadOnlySpan<byte> received)
+    private void Observe(Span<byte> received)
     {
         lock (_lock)
         {
             var isStartOfResponse = _awaitsResponse;
             _awaitsResponse = false;
+            if (isStartOfResponse)
+                _head.Begin(received);
+            else
+                _head.Continue(received);
             _isUnusable |= received.IsEmpty || (isStartOfResponse && AnnouncesForbiddenBody(received));
             if (!isStartOfResponse || !received.IsEmpty)
                 return;

@@ -1,4 +1,5 @@
 using System.Text;
+using Gantry.Http;
 using Gantry.Ingress.Routing;
 using Gantry.Model.Ingress;
 using Microsoft.AspNetCore.Http;
@@ -18,6 +19,13 @@ internal sealed class RequestHandler(
 
     /// <summary>How long requests wait for a paused service: as long as most clients do.</summary>
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(30);
+
+    private static readonly DirectResponse AmbiguousFraming = new(
+        StatusCodes.Status400BadRequest,
+        "The length of the request is ambiguous. Send either Content-Length or Transfer-Encoding: chunked.",
+        "Connection",
+        "close"
+    );
 
     private readonly ForwardAuthCheck _auth = new(time);
     private readonly Lazy<ResponseCompressor> _compressor = new(() => new ResponseCompressor());
@@ -66,6 +74,8 @@ internal sealed class RequestHandler(
     private async Task<(DirectResponse? Refusal, ServiceRoute? Route)> TryHandleAsync(HttpContext http)
     {
         var request = http.Request;
+        if (RequestFraming.IsAmbiguous(request))
+            return (AmbiguousFraming, null);
         var path = request.Path.Value ?? "/";
         if (
             path.StartsWith(ChallengePath, StringComparison.Ordinal)

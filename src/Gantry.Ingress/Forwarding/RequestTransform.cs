@@ -53,12 +53,12 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
     )
     {
         timeoutCts?.CancelAfter(Timeout.InfiniteTimeSpan);
-        var isCopied = await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken);
         if (proxyResponse is null)
-            return isCopied;
+            return false;
 
+        RepairLength(proxyResponse);
+        await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken);
         destination.Counters.MarkAnswered();
-        var hasBody = RepairFraming(httpContext.Response);
         RouteHeaders.ApplyToResponse(httpContext, route.Rule);
         if (
             route.Rule.IsSticky
@@ -79,18 +79,27 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
         // The flush must not throw: YARP would then try to clear a response that has started.
         if (IsStream(httpContext, proxyResponse))
             await httpContext.Response.Body.FlushAsync(CancellationToken.None);
-        return isCopied && hasBody;
+        return AllowsBody(proxyResponse);
     }
 
-    /// <summary>Corrects the mistakes of applications that Kestrel would refuse to send.</summary>
-    /// <returns>False if the status allows no body.</returns>
-    private static bool RepairFraming(HttpResponse response)
+    /// <summary>Corrects the lengths that Kestrel would refuse to send. Two different ones stay an error.</summary>
+    private static void RepairLength(HttpResponseMessage response)
     {
-        if (response.StatusCode is not (StatusCodes.Status204NoContent or StatusCodes.Status205ResetContent))
-            return true;
-        response.ContentLength = null;
-        return false;
+        var headers = response.Content.Headers;
+        if (!headers.NonValidated.TryGetValues(HeaderNames.ContentLength, out var lengths))
+            return;
+        var isChunked = response.Headers.NonValidated.Contains(HeaderNames.TransferEncoding);
+        if (isChunked || !AllowsBody(response) || lengths.ToString().Length == 0)
+            headers.Remove(HeaderNames.ContentLength);
+        else if (lengths.Count > 1 && lengths.Distinct().ToList() is [var length])
+        {
+            headers.Remove(HeaderNames.ContentLength);
+            headers.TryAddWithoutValidation(HeaderNames.ContentLength, length);
+        }
     }
+
+    private static bool AllowsBody(HttpResponseMessage response) =>
+        response.StatusCode is not (HttpStatusCode.NoContent or HttpStatusCode.ResetContent);
 
     // YARP adds the headers afterwards, but only for WebSocket and SPDY, and makes these requests GET.
     private static void CopyUpgradeHeaders(HttpRequest request, HttpRequestMessage proxyRequest)

@@ -3,6 +3,8 @@ using System.IO.Pipelines;
 using System.Net;
 using Gantry.Model.Threading;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Gantry.Ingress.Hosting;
@@ -44,10 +46,12 @@ internal sealed class CleartextHttp2Middleware
                 _limits.KeepAliveTimeout,
                 _time,
                 ct => BeginsWithPrefaceAsync(connection.Transport.Input, ct),
-                CancellationToken.None
+                connection
+                    .Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>()
+                    .ConnectionClosedRequested
             );
         }
-        catch (Exception ex) when (ex is TimeoutException or IOException)
+        catch (Exception ex) when (ex is TimeoutException or IOException or OperationCanceledException)
         {
             // Closes the connection.
             return;

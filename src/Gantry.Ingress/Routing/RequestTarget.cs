@@ -59,7 +59,7 @@ internal readonly record struct RequestTarget(string Path, string Query)
             path = EnsureRooted(RemovePrefix(path, route.Prefix));
         if (route.Rule.Replace is { } rule)
             path = EnsureRooted(Replace(path, rule));
-        return this with { Path = VerbatimUri.EscapePath(path) };
+        return this with { Path = VerbatimUri.EscapePath(path, Encoding.UTF8) };
     }
 
     public override string ToString() => Path + Query;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Gantry.Model.Networks;
 
@@ -8,7 +9,7 @@ namespace Gantry.Model.Networks;
 /// application tells its spellings apart. <see cref="Uri"/> then checks nothing, and the HTTP client relies on visible
 /// ASCII. No other code may turn those checks off.
 /// </summary>
-public static class VerbatimUri
+public static partial class VerbatimUri
 {
     /// <summary>Visible ASCII, except the start of a fragment. Browsers send all of these in a query.</summary>
     private static readonly SearchValues<char> QueryCharacters = CreateVisibleAscii(except: "#");
@@ -36,17 +37,17 @@ public static class VerbatimUri
     {
         var mark = target.IndexOf('?', StringComparison.Ordinal);
         if (mark < 0)
-            return Escape(target, PathCharacters, encoding);
-        if (
-            !target.AsSpan(0, mark).ContainsAnyExcept(PathCharacters)
-            && !target.AsSpan(mark).ContainsAnyExcept(QueryCharacters)
-        )
-            return target;
-        return Escape(target[..mark], PathCharacters, encoding) + Escape(target[mark..], QueryCharacters, encoding);
+            return EscapePath(target, encoding);
+        return EscapePath(target[..mark], encoding) + Escape(target[mark..], QueryCharacters, encoding);
     }
 
-    /// <summary>Like <see cref="EscapeTarget"/> with UTF-8, for a path in which a question mark begins no query.</summary>
-    public static string EscapePath(string path) => Escape(path, PathCharacters, Encoding.UTF8);
+    /// <summary>Like <see cref="EscapeTarget"/>, for a path in which a question mark begins no query.</summary>
+    public static string EscapePath(string path, Encoding encoding) =>
+        Escape(path.Contains('%') ? StrayPercent().Replace(path, "%25") : path, PathCharacters, encoding);
+
+    // Servers refuse a percent sign that begins no escape, but only in the path.
+    [GeneratedRegex("%(?![0-9A-Fa-f]{2})")]
+    private static partial Regex StrayPercent();
 
     private static string Escape(string text, SearchValues<char> allowed, Encoding encoding)
     {

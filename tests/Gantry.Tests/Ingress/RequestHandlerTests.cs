@@ -130,6 +130,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     [InlineData("/api/a%2Fb", "/a%2Fb")]
     [InlineData("/api/%25/%E2%82%AC", "/%25/%E2%82%AC")]
     [InlineData("/api", "/")]
+    [InlineData("/100%?a=100%", "/100%25?a=100%")]
     [InlineData("/a?b=c#d", "/a?b=c%23d")]
     [InlineData("/api/x/%2E%2E/y", "/y")]
     [InlineData("/api/a\\..\\b%2F", "/a%5C..%5Cb%2F")]

@@ -256,15 +256,13 @@ internal sealed class RouteAccessCheck(
         );
     }
 
-    // A proxy in front may have used the other length, and what follows would then be a request that it never saw.
-    // Kestrel keeps the Content-Length of a chunked request under another name.
     private static void RejectAmbiguousLength(HttpContext http)
     {
-        if (http.Request.Headers.TransferEncoding.Count == 0 || !http.Request.Headers.ContainsKey("X-Content-Length"))
+        if (!RequestFraming.IsAmbiguous(http.Request))
             return;
         http.Response.Headers.Connection = "close";
         throw ApiProblemFactory.CreateInvalidRequest(
-            "The request has both Content-Length and Transfer-Encoding. Send only one of them."
+            "The length of the request is ambiguous. Send either Content-Length or Transfer-Encoding: chunked."
         );
     }
 
