@@ -24,6 +24,8 @@ system_tools=(
   dnsperf
   pebble                  # certificates by ACME
   caddy                   # reads the exported routes
+  nginx                   # with Caddy, the reference for what a proxy passes
+  litmus                  # tests WebDAV through the ingress
   wrk                     # HTTP load
   iperf3                  # one stream between containers
   nghttp2-client=h2load   # HTTP load for the monitor stack

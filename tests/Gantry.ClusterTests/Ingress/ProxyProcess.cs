@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using Gantry.Host.Files;
 using Gantry.Model.Ingress;
 using Gantry.Wire;
@@ -41,7 +42,13 @@ internal sealed class ProxyProcess : IAsyncDisposable
             "--https",
             $"127.0.0.1:{ports.Https}",
         ];
-        return await StartAsync(binary, arguments, ports.Http, config.Services[0].Routes[0].Hosts[0], ct);
+        return await StartAsync(
+            binary,
+            arguments,
+            ports.Http,
+            config.Services[0].Routes[0].Hosts is [var host, ..] ? host : "localhost",
+            ct
+        );
     }
 
     /// <summary>Starts Caddy with these sites, and a certificate that it shows for <c>localhost</c>.</summary>
@@ -73,7 +80,38 @@ internal sealed class ProxyProcess : IAsyncDisposable
         return await StartAsync("caddy", ["run", "--adapter", "caddyfile", "--config", file], ports.Http, host, ct);
     }
 
-    private static async Task<ProxyProcess> StartAsync(
+    /// <summary>Starts nginx with the settings that its documentation gives for a reverse proxy.</summary>
+    public static async Task<ProxyProcess> StartNginxAsync(
+        DirectoryInfo folder,
+        int port,
+        int servicePort,
+        CancellationToken ct
+    )
+    {
+        var file = Path.Combine(folder.FullName, "nginx.conf");
+        var temporary = ((string[])["client_body", "proxy", "fastcgi", "uwsgi", "scgi"]).Select(kind =>
+            $"{kind}_temp_path {folder.FullName}/nginx;"
+        );
+        var text = $$"""
+            daemon off;
+            master_process off;
+            pid {{folder.FullName}}/nginx.pid;
+            events {}
+            http {
+              access_log off;
+              {{string.Join(' ', temporary)}}
+              server {
+                listen 127.0.0.1:{{port}};
+                location / { proxy_pass http://127.0.0.1:{{servicePort}}; proxy_http_version 1.1; }
+              }
+            }
+            """;
+        await File.WriteAllTextAsync(file, text, ct);
+        return await StartAsync("nginx", ["-e", "stderr", "-c", file], port, "localhost", ct);
+    }
+
+    /// <summary>Starts a server, and waits until a request for this host gets a response from the service.</summary>
+    public static async Task<ProxyProcess> StartAsync(
         string program,
         IReadOnlyList<string> arguments,
         int port,
@@ -126,7 +164,7 @@ internal sealed class ProxyProcess : IAsyncDisposable
         try
         {
             using var response = await http.SendAsync(request, ct);
-            return response.IsSuccessStatusCode;
+            return response.StatusCode is not HttpStatusCode.NotFound and < HttpStatusCode.InternalServerError;
         }
         catch (HttpRequestException)
         {
