@@ -81,6 +81,10 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<TaskId>? AwaitedTasks { get; init; }
 
+    /// <summary>Its node has found a database in a host folder, and starts it only after the task that it replaces has stopped.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool TakesOverDatabase { get; init; }
+
     /// <summary>
     /// Whether the healthy status comes from a check that the worker ran ahead of the engine's interval.
     /// </summary>

@@ -551,9 +551,29 @@ internal sealed partial class TaskRunner(
             );
     }
 
+    /// <summary>The manager knows a database by its image or its path. In any other, only the files show it.</summary>
+    /// <returns>What the task waits for, for display; null if it may start.</returns>
+    private async Task<string?> FindStorageBlockerAsync(CancellationToken ct)
+    {
+        if (_desired.NeedsExclusiveStorage || _desired.Run is not null)
+            return await context.Handover.FindBlockerAsync(_desired, ct);
+        if (!_observed.TakesOverDatabase && !await context.HostFolders.HasDatabaseAsync(_desired.Container, ct))
+            return null;
+
+        var blocker = await context.Handover.FindBlockerAsync(_desired with { NeedsExclusiveStorage = true }, ct);
+        if (blocker is not null)
+        {
+            // The manager stops the old task only for a replacement that is ready.
+            var state = _observed.State < TaskState.Ready ? TaskState.Ready : _observed.State;
+            _observed = _observed with { State = state, TakesOverDatabase = true };
+        }
+
+        return blocker;
+    }
+
     private async Task StartAsync(IDisposable? lease, CancellationToken ct)
     {
-        if (await context.Handover.FindBlockerAsync(_desired, ct) is { } blocker)
+        if (await FindStorageBlockerAsync(ct) is { } blocker)
         {
             ReportProblem(blocker);
             await _wake.ConsumeAsync(StorageHandoverCheck.Interval, time, ct);

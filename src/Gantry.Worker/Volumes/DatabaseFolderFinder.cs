@@ -2,7 +2,7 @@ using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.Volumes;
 
-/// <summary>Finds the data directories of database servers near the root of a volume, by the names of their files.</summary>
+/// <summary>Finds the data directories of database servers near the root of a volume or a host folder, by the names of their files.</summary>
 internal static class DatabaseFolderFinder
 {
     /// <summary>PostgreSQL 18 keeps its data in <c>18/docker</c>, and a relative mount may add a folder.</summary>
@@ -31,6 +31,13 @@ internal static class DatabaseFolderFinder
     {
         using var root = volume.OpenData();
         return [.. Find(root, "/", MaxDepth)];
+    }
+
+    /// <exception cref="IOException">The path is no folder, or cannot be read.</exception>
+    public static bool HasDatabase(string path)
+    {
+        using var root = FolderHandle.Open(path);
+        return Find(root, "/", MaxDepth).Count > 0;
     }
 
     private static List<string> Find(FolderHandle folder, string path, int depth)

@@ -67,6 +67,30 @@ internal sealed class HostFolderInspector(string root, TimeProvider time)
         }
     }
 
+    /// <summary>Whether a writable bind mount has the files of a database. Takes at most two seconds for each.</summary>
+    public async Task<bool> HasDatabaseAsync(ContainerSpec container, CancellationToken ct)
+    {
+        foreach (var path in HostPaths.GetWritable(container))
+        {
+            if (await HasDatabaseAsync(Path.Join(root, path), ct))
+                return true;
+        }
+
+        return false;
+    }
+
+    private async Task<bool> HasDatabaseAsync(string path, CancellationToken ct)
+    {
+        try
+        {
+            return await Task.Run(() => DatabaseFolderFinder.HasDatabase(path), ct).WaitAsync(LookupTimeout, time, ct);
+        }
+        catch (Exception ex) when (ex is TimeoutException or IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
     private async Task<IReadOnlyList<string>> FindLocalAsync(ContainerSpec container, CancellationToken ct)
     {
         List<string> local = [];

@@ -1,4 +1,5 @@
 using Gantry.Manager.Orchestration.Schedule.Filters;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;

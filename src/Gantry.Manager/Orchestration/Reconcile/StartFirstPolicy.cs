@@ -67,10 +67,11 @@ internal static class StartFirstPolicy
 
     /// <summary>
     /// Decides the order for one new task. Unless the file sets the order, the node must have enough memory for both
-    /// the old and the new task.
+    /// the old and the new task. Only the node sees a database that the file does not show.
     /// </summary>
     public static bool ShouldStartFirst(Snapshot state, Service service, ServiceTask next) =>
         ShouldStartFirst(service)
+        && !next.Observed.TakesOverDatabase
         && (
             service.UpdatePolicy.Order is not null
             || next.NodeId is not { } id

@@ -20,6 +20,11 @@ internal static class StorageSharing
             return $"each replica has its own writable {(own.Type == MountType.Bind ? "folder" : "volume")} {own.Source}";
         if (AnonymousVolume.GetPaths(spec.Container, service.ImageVolumePaths).FirstOrDefault() is { } path)
             return $"each replica has its own volume at {path}";
+        return FindVolumeReason(spec) ?? FindDatabaseReason(spec.Container);
+    }
+
+    private static string? FindVolumeReason(ServiceSpec spec)
+    {
         if (GetWritableVolumes(spec).FirstOrDefault() is not { } volume)
             return null;
         return spec.Mode.IsGlobal || (spec.Replicas > 1 && spec.Placement.MaxReplicasPerNode == 1)
@@ -27,6 +32,15 @@ internal static class StorageSharing
             : spec.Replicas <= 1 ? $"its only task mounts the writable volume {volume}"
             : null;
     }
+
+    // Two servers in separate containers do not see each other's process, so PostgreSQL takes the lock file for a stale one.
+    private static string? FindDatabaseReason(ContainerSpec container) =>
+        container.Mounts.FirstOrDefault(mount =>
+            mount is { Type: MountType.Bind, ReadOnly: false } && DatabaseImage.MayBeIn(container, mount)
+        )
+            is { } folder
+            ? $"it keeps a database in the folder {folder.Source}"
+            : null;
 
     /// <summary>Whether workers must keep a task from starting beside a container that it replaces.</summary>
     public static bool NeedsHandover(Service service) =>

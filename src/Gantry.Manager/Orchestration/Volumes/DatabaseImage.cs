@@ -1,6 +1,6 @@
 using Gantry.Model.Services;
 
-namespace Gantry.Manager.Orchestration.Dangers;
+namespace Gantry.Manager.Orchestration.Volumes;
 
 /// <summary>A common database server, as far as a compose file shows it. Pure.</summary>
 /// <param name="Names">The names of its images and of its server programs.</param>
@@ -42,6 +42,19 @@ internal sealed record DatabaseImage(string[] Names, string[] Folders)
                 )
             );
 
+    /// <summary>
+    /// Whether a mount may have the files of a database. Unlike <see cref="Find"/>, it also accepts a folder above the data
+    /// directory, and any folder of a server, whose configuration may name another data directory.
+    /// </summary>
+    public static bool MayBeIn(ContainerSpec container, Mount mount)
+    {
+        if (Find(container, mount.Target) is not null)
+            return true;
+        if (HostPaths.IsSystem(mount with { Source = mount.Target }))
+            return false;
+        return All.Any(database => database.IsServer(container) || database.HasFolderBelow(mount.Target));
+    }
+
     /// <summary>Returns the last part of the image's repository, such as <c>postgres</c>.</summary>
     public static string GetName(ContainerSpec container) =>
         ImageReferenceParser.GetRepository(container.Image).Split('/')[^1];
@@ -54,6 +67,9 @@ internal sealed record DatabaseImage(string[] Names, string[] Folders)
             ? script.Split(';', '&', '\n').Any(command => Names.Contains(GetProgram(command)))
             : Names.Contains(GetName(container));
     }
+
+    private bool HasFolderBelow(string target) =>
+        !UnixPath.Contains(target, CommonFolder) && Folders.Any(folder => UnixPath.Contains(target, folder));
 
     private static string GetProgram(string command) =>
         command
