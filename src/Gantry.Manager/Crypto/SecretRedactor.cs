@@ -19,16 +19,19 @@ internal sealed partial class SecretRedactor(IEnumerable<string> values)
     // No text that is stored is longer.
     private const int MaxLength = 4096;
 
-    private readonly List<string> _forms =
-    [
-        .. values
-            .SelectMany(Split)
-            .Where(part => part.Length is >= MinLength and <= MaxLength)
-            .Distinct()
-            .SelectMany(Encode)
-            .Distinct()
-            .OrderByDescending(form => form.Length),
-    ];
+    private readonly List<string> _forms = GetForms(values, part => part.Length >= MinLength);
+
+    /// <summary>Returns the texts by which a program may quote the values or their parts, longest first.</summary>
+    public static List<string> GetForms(IEnumerable<string> values, Func<string, bool> isSecret) =>
+        [
+            .. values
+                .SelectMany(Split)
+                .Distinct()
+                .Where(part => part.Length <= MaxLength && isSecret(part))
+                .SelectMany(Encode)
+                .Distinct()
+                .OrderByDescending(form => form.Length),
+        ];
 
     /// <summary>Creates one for the secrets that the containers get.</summary>
     /// <returns>Null if their values cannot be read, for example while the secrets are locked.</returns>

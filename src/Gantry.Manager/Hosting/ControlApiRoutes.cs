@@ -1,5 +1,6 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Masking;
 using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.Features.RegistryApi;
 using Gantry.Manager.Features.SingleSignOn;
@@ -25,7 +26,7 @@ internal static class ControlApiRoutes
         AppContext.SetSwitch("Microsoft.AspNetCore.Server.Kestrel.DisableHttp1LineFeedTerminators", true);
 
     /// <summary>
-    /// Maps everything under <c>/v1</c>, with its middleware: problem responses, access log, authorization.
+    /// Maps everything under <c>/v1</c>, with its middleware: problem responses, access log, authorization, masking.
     /// </summary>
     /// <param name="authenticate">
     /// Identifies the caller by the unix socket, a token or a certificate; returns null if unknown.
@@ -46,6 +47,7 @@ internal static class ControlApiRoutes
         var refusals = new DeniedNodeRequestRecorder(store, time, log.CreateLogger<DeniedNodeRequestRecorder>());
         var webhooks = new WebhookAuthenticator(credentials, time);
         var accessCheck = new RouteAccessCheck(authenticate, credentials, store, time, refusals.Record);
+        var masking = app.Services.GetRequiredService<MaskingMiddleware>();
         var telemetry = new RequestTelemetry(time);
         app.Use(next => http => telemetry.InvokeAsync(http, next));
         app.Use(next => http => access.InvokeAsync(http, next));
@@ -56,6 +58,7 @@ internal static class ControlApiRoutes
         app.Use(next => http => webhooks.InvokeAsync(http, next));
         app.Use(next => http => jwts.InvokeAsync(http, next));
         app.Use(next => http => accessCheck.InvokeAsync(http, next));
+        app.Use(next => http => masking.InvokeAsync(http, next));
 
         var table = new ApiRouteTable(
             app,

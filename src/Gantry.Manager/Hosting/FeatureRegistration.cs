@@ -11,6 +11,7 @@ using Gantry.Manager.Features.Imports;
 using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.Features.Jobs;
 using Gantry.Manager.Features.Managers;
+using Gantry.Manager.Features.Masking;
 using Gantry.Manager.Features.MonitorStackHealth;
 using Gantry.Manager.Features.Networks;
 using Gantry.Manager.Features.NodeOperations;
@@ -59,6 +60,7 @@ internal static class FeatureRegistration
             .AddIngress()
             .AddJobs()
             .AddManagers()
+            .AddMasking()
             .AddMonitoring()
             .AddNetworks()
             .AddNodeOperations()

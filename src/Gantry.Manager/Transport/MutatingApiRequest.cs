@@ -26,6 +26,8 @@ internal record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte> Body)
     /// </summary>
     private const long MaxDrainedBytes = 2 * RequestParser.MaxBodyBytes;
 
+    private static readonly byte[] Mask = Encoding.UTF8.GetBytes(MaskedValue.Text);
+
     public CancellationToken Aborted => Http.RequestAborted;
 
     public bool IsDryRun => Http.GetQueryFlag("dryRun");
@@ -106,7 +108,20 @@ internal record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte> Body)
             );
     }
 
-    public T Read<T>() => RequestParser.Read(Body, ApiJsonContext.Get<T>());
+    public T Read<T>()
+    {
+        RejectMaskedValue(Body.Span);
+        return RequestParser.Read(Body, ApiJsonContext.Get<T>());
+    }
+
+    /// <summary>Refuses text that was copied from a masked response, because it would replace the real value.</summary>
+    public static void RejectMaskedValue(ReadOnlySpan<byte> text)
+    {
+        if (text.IndexOf(Mask) >= 0)
+            throw ApiProblemFactory.CreateRefused(
+                $"The request contains {MaskedValue.Text}, which Gantry shows to viewers in place of a value. Read the value again with the role deployer, or enter the real one."
+            );
+    }
 
     /// <summary>Refuses a body on routes that take none, instead of silently ignoring it.</summary>
     public void RejectBody()

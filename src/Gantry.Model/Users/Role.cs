@@ -9,7 +9,7 @@ public enum Role
 {
     Unrecognized,
 
-    /// <summary>See everything except secret values.</summary>
+    /// <summary>See resources and logs, but not the values of secrets and variables.</summary>
     Viewer,
 
     /// <summary>Change stacks, services, jobs and secrets, and run commands in containers.</summary>

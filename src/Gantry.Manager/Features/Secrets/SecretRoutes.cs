@@ -185,6 +185,7 @@ internal sealed class SecretRoutes(
     private static PutSecretRequest ReadUsableValue(SecretKind kind, MutatingApiRequest<PutSecretRequest> request)
     {
         var body = request.ReadBody();
+        MutatingApiRequest.RejectMaskedValue(body.Value);
         return
             kind == SecretKind.Secret
             && SecretValueChecks.Validate(request.Http.GetRouteText("name"), body.Value) is { } problem

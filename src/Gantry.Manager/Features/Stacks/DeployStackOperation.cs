@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using Gantry.Compose;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
@@ -19,7 +18,6 @@ using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
-using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Stacks;
 
@@ -152,7 +150,7 @@ internal sealed class DeployStackOperation(
         return
             forbidden is not null
             && state.GetRevisions(stack.Name).LastOrDefault() is { } deployed
-            && UploadedComposeReader.Read(stack.Name, DecryptBundle(deployed))
+            && UploadedComposeReader.Read(stack.Name, cipher.OpenBundle(deployed))
                 is ComposeReadOutcome.ParsedCompose written
             ? (
                 caller with
@@ -228,7 +226,7 @@ internal sealed class DeployStackOperation(
         var report = await RunAsync(
             name,
             new DeployRequest(
-                FindUpdatedBundle(executor.State, stack) ?? DecryptBundle(revision),
+                FindUpdatedBundle(executor.State, stack) ?? cipher.OpenBundle(revision),
                 ResolveImage: ImageTagResolutionMode.Always
             )
             {
@@ -545,7 +543,7 @@ internal sealed class DeployStackOperation(
         var message = string.IsNullOrWhiteSpace(request.Message) ? null : request.Message.Trim();
         return new PreparedStackDeployment(
             stack,
-            EncryptBundle(request.Bundle),
+            cipher.SealBundle(request.Bundle),
             logins.Encrypt(addresses.WithoutOwnLogins(request.Bundle.RegistryLogins)),
             request.Prune,
             condition,
@@ -595,7 +593,7 @@ internal sealed class DeployStackOperation(
         request.KeepsFiles
         && executor.State.FindStack(name) is { } stack
         && executor.State.FindStackRevision(name, stack.Revision) is { } revision
-            ? new BaseRevision(revision, DecryptBundle(revision))
+            ? new BaseRevision(revision, cipher.OpenBundle(revision))
             : null;
 
     // A generated stack has no file to return to, so its updates and rollbacks last.
@@ -620,7 +618,7 @@ internal sealed class DeployStackOperation(
     /// <summary>Returns the deployed files of a stack, for editing.</summary>
     public StackFiles GetFiles(StackRevision revision)
     {
-        var bundle = DecryptBundle(revision);
+        var bundle = cipher.OpenBundle(revision);
         var named = UploadedComposeReader.Read(revision.Stack, bundle) is ComposeReadOutcome.ParsedCompose read
             ? read.NamedFiles
             : [];
@@ -629,22 +627,6 @@ internal sealed class DeployStackOperation(
             bundle.ComposeFiles,
             [.. bundle.Files.Where(f => !f.IsBase64 && named.Contains(f.Path))]
         );
-    }
-
-    private Bundle DecryptBundle(StackRevision revision)
-    {
-        using var zip = new BrotliStream(new MemoryStream(cipher.Open(revision.Bundle)), CompressionMode.Decompress);
-        using var plain = new MemoryStream();
-        zip.CopyTo(plain);
-        return JsonWithoutDefaults.Read<Bundle>(plain.ToArray());
-    }
-
-    private byte[] EncryptBundle(Bundle bundle)
-    {
-        using var compressed = new MemoryStream();
-        using (var zip = new BrotliStream(compressed, CompressionLevel.Fastest, leaveOpen: true))
-            zip.Write(JsonWithoutDefaults.WriteBytes(bundle with { RegistryLogins = [] }));
-        return cipher.Seal(compressed.ToArray());
     }
 
     /// <summary>The deployed revision of a stack, with its decrypted files.</summary>

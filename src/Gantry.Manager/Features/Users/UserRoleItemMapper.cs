@@ -55,7 +55,7 @@ internal static class UserRoleItemMapper
     private static string DescribeRole(Role role) =>
         role switch
         {
-            Role.Viewer => "See everything except the values of secrets",
+            Role.Viewer => "See resources and logs, but not the values of secrets and variables",
             Role.Deployer => "Change stacks, services, jobs and secrets, and run commands in containers",
             Role.Operator => "Deploy containers with access to their node, and manage nodes",
             Role.Admin => "Manage users, tokens, certificates and settings of the cluster",

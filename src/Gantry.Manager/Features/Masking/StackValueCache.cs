@@ -1,0 +1,59 @@
+using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Stacks;
+using Gantry.Manager.State;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Manager.Features.Masking;
+
+/// <summary>Keeps the <see cref="StackValues"/> of each stack until it changes, because they are read from all its revisions.</summary>
+internal sealed class StackValueCache(DataKeyCipher cipher)
+{
+    private readonly ConditionalWeakTable<StackRevision, Entry> _byNewestRevision = [];
+
+    public StackValues Get(Snapshot state, string stack)
+    {
+        var revisions = state.GetRevisions(stack).ToList();
+        var services = state.GetServices(stack).ToList();
+        var newest = revisions.LastOrDefault();
+        List<object> sources = [.. services.SelectMany(service => (object[])[service.FileSpec, service.Overrides])];
+        if (
+            newest is not null
+            && _byNewestRevision.TryGetValue(newest, out var cached)
+            && cached.Sources.SequenceEqual(sources, ReferenceEqualityComparer.Instance)
+        )
+            return cached.Values;
+
+        var canRead = !cipher.IsLocked;
+        List<ServiceSpec> specs =
+        [
+            .. services.Select(service => service.Spec),
+            .. revisions.SelectMany(r => r.Services),
+        ];
+        var values = new StackValues(
+            canRead ? [.. revisions.Select(TryOpen).OfType<Bundle>()] : [],
+            specs,
+            [.. specs.Select(spec => $"{stack}_{spec.Name}"), .. state.Nodes.Select(node => node.Name)]
+        );
+        if (newest is not null && canRead)
+            _byNewestRevision.AddOrUpdate(newest, new Entry(sources, values));
+        return values;
+    }
+
+    // Without its files, no command or label of a revision counts as literal.
+    private Bundle? TryOpen(StackRevision revision)
+    {
+        try
+        {
+            return cipher.OpenBundle(revision);
+        }
+        catch (CryptographicException)
+        {
+            return null;
+        }
+    }
+
+    private sealed record Entry(List<object> Sources, StackValues Values);
+}
