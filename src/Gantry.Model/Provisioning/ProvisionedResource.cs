@@ -17,6 +17,10 @@ public sealed record ProvisionedResource(
     /// <summary>The port of the NFS server. It is not 2049, so that a node can also run an NFS server of its own.</summary>
     public const int NfsPort = 4004;
 
+    /// <summary>An S3 store without a type was stored when MinIO was the default.</summary>
+    public ResourceSpec Spec { get; init; } =
+        Spec.S3 is { Type: null } s3 ? Spec with { S3 = s3 with { Type = S3StoreOptions.MinIO } } : Spec;
+
     /// <summary>Counts the changes of <see cref="Spec"/>.</summary>
     public int Version { get; init; }
 

@@ -31,7 +31,8 @@ internal static class S3Commands
         node.Required = true;
         var type = new Option<string?>("--type")
         {
-            Description = $"The server: {S3StoreOptions.MinIO} (default) or {S3StoreOptions.SeaweedFS}",
+            Description =
+                $"The server: {S3StoreOptions.SeaweedFS} or {S3StoreOptions.MinIO} (default: that of a kept volume, or {S3StoreOptions.SeaweedFS})",
             HelpName = "TYPE",
             CompletionSources = { S3StoreOptions.MinIO, S3StoreOptions.SeaweedFS },
         };
@@ -48,13 +49,13 @@ internal static class S3Commands
         var image = TextOption.Create("--image", "Run this image instead of the default one of the type", "IMAGE");
         return new Command(
             "create",
-            "Deploy MinIO or SeaweedFS as a stack, with a volume, a generated access key and one bucket"
+            "Deploy SeaweedFS or MinIO as a stack, with a volume, a generated access key and one bucket"
         )
             .With(name, node, type, port, bucket, image, shared.Common.Detach, shared.Common.DryRun)
             .WithAction(shared, (context, ct) =>
             {
                 var options = new S3StoreOptions(
-                    context.Get(type) ?? S3StoreOptions.MinIO,
+                    context.Get(type),
                     context.Get(port) ?? S3StoreOptions.DefaultPort,
                     context.Get(bucket) ?? S3StoreOptions.DefaultBucket,
                     context.Get(image)

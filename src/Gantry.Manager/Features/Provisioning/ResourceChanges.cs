@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -22,7 +23,7 @@ internal static class ResourceChanges
             throw ApiProblemFactory.CreateRefused(problem);
 
         var existing = state.FindResource(kind, name);
-        spec = Complete(state, existing, spec);
+        spec = WithS3Type(state, existing, name, Complete(state, existing, spec));
         if (existing is not null && !NeedsChange(state, existing, spec))
             return existing;
 
@@ -87,6 +88,32 @@ internal static class ResourceChanges
         var known = existing?.Spec.Nodes ?? [];
         var nodes = spec.Nodes.Select(node => known.Contains(node) ? node : state.ResolveNode(node).Name);
         return spec with { Nodes = [.. nodes.Distinct()], Manifest = spec.Manifest ?? existing?.Spec.Manifest };
+    }
+
+    private static ResourceSpec WithS3Type(
+        Snapshot state,
+        ProvisionedResource? existing,
+        string name,
+        ResourceSpec spec
+    )
+    {
+        if (spec.S3 is not { Type: null } options)
+            return spec;
+        var type = existing?.Spec.S3!.Type ?? SelectS3Type(state, name, options);
+        return spec with { S3 = options with { Type = type } };
+    }
+
+    // The volume of a store is named after its type, so a store of the other type would start without the kept objects.
+    private static string SelectS3Type(Snapshot state, string name, S3StoreOptions options)
+    {
+        string[] types = [S3StoreOptions.SeaweedFS, S3StoreOptions.MinIO];
+        var kept = Array.FindAll(types, type => state.FindCopies($"{name}_{type}").Count > 0);
+        if (kept.Length > 1)
+            throw ApiProblemFactory.CreateRefused(
+                $"The volumes {name}_{kept[0]} and {name}_{kept[1]} both have data of an earlier S3 store {name}. Set the type to choose one."
+            );
+        var hasMinIOImage = options.Image?.Contains(S3StoreOptions.MinIO, StringComparison.Ordinal) is true;
+        return kept.FirstOrDefault(hasMinIOImage ? S3StoreOptions.MinIO : S3StoreOptions.SeaweedFS);
     }
 
     private static string ToJson(ResourceSpec spec) =>

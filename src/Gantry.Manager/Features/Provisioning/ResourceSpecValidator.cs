@@ -58,7 +58,7 @@ internal static partial class ResourceSpecValidator
         : null;
 
     private static string? ValidateS3(S3StoreOptions s3) =>
-        s3.Type is not (S3StoreOptions.MinIO or S3StoreOptions.SeaweedFS)
+        s3.Type is not (null or S3StoreOptions.MinIO or S3StoreOptions.SeaweedFS)
             ? $"The type must be {S3StoreOptions.MinIO} or {S3StoreOptions.SeaweedFS}, but it is '{s3.Type}'."
         : s3.Port is < 1 or > ushort.MaxValue ? $"The port must be from 1 to 65535, but it is {s3.Port}."
         : !BucketRegex().IsMatch(s3.Bucket)

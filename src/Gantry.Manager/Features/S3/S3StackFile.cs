@@ -10,7 +10,8 @@ internal static class S3StackFile
 {
     public const string Service = "s3";
 
-    private const string MinIOImage = "minio/minio:RELEASE.2025-01-20T14-49-07Z";
+    // MinIO removed its images from Docker Hub in September 2026.
+    private const string MinIOImage = "quay.io/minio/minio:RELEASE.2025-01-20T14-49-07Z";
     private const string SeaweedFSImage = "chrislusf/seaweedfs:4.18";
 
     // /ready answers 200 even without a usable drive.
