@@ -24,7 +24,10 @@ internal static class RegistryQueries
         public RegistryManifest? FindRegistryImage(string image)
         {
             if (ImageReferenceParser.IsId(image))
-                return state.GetAll<RegistryManifest>().Where(m => m.Config?.Digest == image).MinBy(m => m.PushedAt);
+                return state
+                    .GetAll<RegistryManifest>()
+                    .Where(m => m.GetImageIds().Contains(image))
+                    .MinBy(m => m.PushedAt);
             if (!ClusterRegistry.Contains(image))
                 return null;
             var (repository, reference) = ClusterRegistry.Parse(image);
@@ -75,7 +78,10 @@ internal static class RegistryQueries
         /// <summary>Returns the stacks that run each manifest, or that can roll back to it, by its identity.</summary>
         public ILookup<string, string> GetManifestUsers()
         {
-            var byId = state.GetAll<RegistryManifest>().ToLookup(m => m.Config?.Digest, RegistryManifest? (m) => m);
+            var byId = state
+                .GetAll<RegistryManifest>()
+                .SelectMany(manifest => manifest.GetImageIds(), (manifest, id) => (Id: id, Manifest: manifest))
+                .ToLookup(image => image.Id, RegistryManifest? (image) => image.Manifest);
             var ofServices =
                 from service in state.Services
                 from revision in state.GetRevisions(service.Id)

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.Images;
 
 /// <summary>
@@ -31,6 +33,13 @@ public sealed record RegistryManifest(string Repository, ContentDescriptor Descr
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>The IDs that the image had in Docker's containerd image store when it was sent. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? ContainerdIds { get; init; }
+
+    /// <summary>Returns the IDs by which a service may run it. An index has none.</summary>
+    public IEnumerable<string> GetImageIds() => Config is null ? [] : [Config.Digest, .. ContainerdIds ?? []];
 
     /// <summary><c>gantry.internal/REPOSITORY@DIGEST</c>, which is also its key in the store.</summary>
     public string GetIdentity() => ClusterRegistry.FormatName(Repository, Descriptor.Digest);

@@ -18,6 +18,11 @@ internal sealed class ImageArchiveImporter(
 {
     private const string LayerType = "application/vnd.oci.image.layer.v1.tar";
 
+    /// <summary>An index, the index of a platform with its attestations, and a manifest.</summary>
+    private const int MaxIndexDepth = 3;
+
+    private const int MaxIndexEntries = 32;
+
     /// <summary>Answers the client's <see cref="ImageOffer"/> as a worker would.</summary>
     /// <param name="tag">Set only if the offer has a tag: a deploy pins the image by its ID, and moves no tag.</param>
     public async Task<ImageTransferResult> ReceiveAsync(
@@ -42,7 +47,9 @@ internal sealed class ImageArchiveImporter(
                 actor,
                 ct
             );
-            return new ImageTransferResult(manifest.Config?.Digest ?? offer.Id);
+            if (await DescribesAsync(offer.Id, manifest.Config!.Digest, files, MaxIndexDepth, ct))
+                await store.UpdateAsync(tx => AddContainerdId(tx, manifest, offer.Id), ct);
+            return new ImageTransferResult(manifest.Config.Digest);
         }
         catch (Exception ex)
             when (ex is RegistryException or InvalidDataException or JsonException or EndOfStreamException)
@@ -59,6 +66,56 @@ internal sealed class ImageArchiveImporter(
             leases.Release(repository, files.Values);
             leases.Collect(files.Values);
         }
+    }
+
+    /// <summary>
+    /// Whether the archive has a manifest or an index with this digest that leads to the image's configuration. In Docker's
+    /// containerd image store, that digest is the image's ID. The sender's word is not enough: nodes trust the registry.
+    /// </summary>
+    private async Task<bool> DescribesAsync(
+        string digest,
+        string config,
+        Dictionary<string, string> files,
+        int depth,
+        CancellationToken ct
+    )
+    {
+        if (depth == 0 || !files.ContainsValue(digest) || await TryReadManifestAsync(digest, ct) is not { } document)
+            return false;
+        foreach (var child in (document.Manifests ?? []).OfType<ContentDescriptor>().Take(MaxIndexEntries))
+        {
+            if (await DescribesAsync(child.Digest, config, files, depth - 1, ct))
+                return true;
+        }
+
+        return document.Config?.Digest == config;
+    }
+
+    private async Task<ManifestDocument?> TryReadManifestAsync(string digest, CancellationToken ct)
+    {
+        if (blobs.FindSize(digest) is not <= ManifestDocument.MaxBytes)
+            return null;
+        try
+        {
+            return JsonSerializer.Deserialize(
+                await blobs.ReadAllAsync(digest, ct),
+                OciJsonContext.Default.ManifestDocument
+            );
+        }
+        catch (JsonException)
+        {
+            // In the classic store, the ID is the digest of the configuration itself.
+            return null;
+        }
+    }
+
+    private static void AddContainerdId(Transaction tx, RegistryManifest pushed, string id)
+    {
+        if (
+            tx.State.FindManifest(pushed.Repository, pushed.Descriptor.Digest) is { } stored
+            && !stored.GetImageIds().Contains(id)
+        )
+            tx.Put(stored with { ContainerdIds = [.. stored.ContainerdIds ?? [], id] });
     }
 
     /// <param name="files">Receives the digest of each stored file, by its path in the archive.</param>

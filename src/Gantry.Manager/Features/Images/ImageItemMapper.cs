@@ -65,7 +65,7 @@ internal static class ImageItemMapper
         List<(string Name, NodeImage Image)> onNodes
     )
     {
-        var ids = state.Expand(manifest).SelectMany(m => (string?[])[m.Config?.Digest, m.Descriptor.Digest]).ToList();
+        var ids = state.Expand(manifest).SelectMany(m => m.GetImageIds().Append(m.Descriptor.Digest)).ToList();
         return WithNodes(item, onNodes.FindAll(n => ids.Contains(n.Image.Id))) with
         {
             Bytes = state.GetStoredSize(manifest),

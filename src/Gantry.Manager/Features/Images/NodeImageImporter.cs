@@ -2,6 +2,7 @@ using Gantry.Manager.BlobStorage;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
+using Gantry.Model.Ids;
 using Gantry.Model.Images;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
@@ -19,9 +20,6 @@ internal sealed class NodeImageImporter(
 {
     // A node whose engine hangs must not stop the backups of the cluster.
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(20);
-
-    // Docker's containerd image store has IDs that the registry cannot reproduce. Sending such an image again does not help.
-    private readonly HashSet<string> _changedIds = [];
 
     /// <summary>Imports the images that services run, unless a registry has them. One call at a time.</summary>
     /// <returns>Which images could not be imported, and why; null if there are none.</returns>
@@ -69,21 +67,29 @@ internal sealed class NodeImageImporter(
         var sources = ImageSourceNodeFinder.Find(store.Current, image, isOnlyIfLocal: !isId);
         if (!isId)
             return sources is [] ? null : $"Only nodes have {image}.";
-        if (sources is not [var source, ..])
-            return "No node that is ready has it.";
-        if (!_changedIds.Contains(image))
+
+        // Docker's containerd image store may save an image without some of its layers (moby#49473), so try each node.
+        var problem = "No node that is ready has it.";
+        foreach (var source in sources)
         {
-            await using var node = await nodeClient.OpenAsync(source, new NodeCommand.SendImage(image), ct);
-            var offer = await node.ReadMessageAsync<ImageOffer>(ct);
-            if (offer.Problem is not null)
-                return offer.Problem;
-            var repository = $"{service.Stack}/{service.Name}".ToLowerInvariant();
-            var result = await importer.ReceiveAsync(node, offer, repository, tag: null, Actor.Manager, ct);
-            if (result.Problem is not null || result.Id == image)
-                return result.Problem;
-            _changedIds.Add(image);
+            problem = await ImportFromAsync(source, service, image, ct);
+            if (problem is null)
+                break;
         }
 
-        return "Its ID changes when it leaves Docker's containerd image store.";
+        return problem;
+    }
+
+    private async Task<string?> ImportFromAsync(NodeId source, Service service, string image, CancellationToken ct)
+    {
+        await using var node = await nodeClient.OpenAsync(source, new NodeCommand.SendImage(image), ct);
+        var offer = await node.ReadMessageAsync<ImageOffer>(ct);
+        if (offer.Problem is not null)
+            return offer.Problem;
+        var repository = $"{service.Stack}/{service.Name}".ToLowerInvariant();
+        var result = await importer.ReceiveAsync(node, offer, repository, tag: null, Actor.Manager, ct);
+        if (result.Problem is null && store.Current.FindRegistryImage(image) is null)
+            return $"Node {store.Current.Find(source)?.Name} has sent an archive that does not match its ID.";
+        return result.Problem;
     }
 }
