@@ -53,14 +53,23 @@ internal sealed class DockerEngine : IEngine, IDisposable
             ct
         );
 
-    public Task<EngineInfo> GetInfoAsync(CancellationToken ct) =>
+    public Task<EngineInfo> GetInfoAsync(CancellationToken ct) => GetInfoAsync(version: null, ct);
+
+    /// <returns>For example <c>iptables</c> or <c>nftables+firewalld</c>; null for an engine that has only iptables.</returns>
+    public async Task<string?> FindFirewallBackendAsync(EngineVersion engine, CancellationToken ct) =>
+        EngineApiVersion.Parse(engine.ApiVersion) >= EngineApiVersion.WithFirewallBackend
+            ? (await GetInfoAsync(EngineApiVersion.WithFirewallBackend, ct)).FirewallBackend?.Driver
+            : null;
+
+    private Task<EngineInfo> GetInfoAsync(EngineApiVersion? version, CancellationToken ct) =>
         _http.SendAsync(
             new EngineCallDescription("return its system information"),
             HttpMethod.Get,
             EngineApiPath.FromSegments("info"),
             body: null,
             DockerJsonContext.Default.EngineInfo,
-            ct
+            ct,
+            version
         );
 
     public async Task CheckLoginAsync(EngineRegistryAuth login, CancellationToken ct)

@@ -8,8 +8,11 @@ internal readonly record struct EngineApiVersion(int Major, int Minor) : ICompar
     /// <summary>API of engine 20.10, the oldest that Debian 12 and Ubuntu 22.04 ship.</summary>
     public static readonly EngineApiVersion Oldest = new(1, 41);
 
-    /// <summary>API of engine 28.0. Newer engines still support it; our records have no fields beyond it.</summary>
+    /// <summary>API of engine 28.0. Newer engines still support it; Gantry negotiates none beyond it.</summary>
     public static readonly EngineApiVersion Newest = new(1, 48);
+
+    /// <summary>API of engine 28.1, the first whose system information names the firewall backend.</summary>
+    public static readonly EngineApiVersion WithFirewallBackend = new(1, 49);
 
     public static bool operator <(EngineApiVersion left, EngineApiVersion right) => left.CompareTo(right) < 0;
 

@@ -94,16 +94,18 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
         );
     }
 
+    /// <param name="version">Null for the negotiated one.</param>
     public async Task<T> SendAsync<T>(
         EngineCallDescription call,
         HttpMethod method,
         EngineApiPath path,
         EngineRequestBody? body,
         JsonTypeInfo<T> answer,
-        CancellationToken ct
+        CancellationToken ct,
+        EngineApiVersion? version = null
     )
     {
-        var version = await GetApiVersionAsync(ct);
+        version ??= await GetApiVersionAsync(ct);
         return await RunWithTimeoutAsync(
             call,
             timeouts.Call,

@@ -35,6 +35,11 @@ internal static class EngineCheck
                 $"Docker {available.Version} runs {available.Os} containers, not Linux containers.",
                 "Use a Docker Engine that runs Linux containers."
             ),
+            EngineConnectionResult.Available { UsesNftables: true } available => DoctorCheck.Fail(
+                "engine",
+                $"Docker {available.Version} uses its nftables backend, which Gantry does not support: published ports and traffic between nodes may be blocked.",
+                "Remove firewall-backend from /etc/docker/daemon.json and from the options of dockerd, and restart Docker."
+            ),
             EngineConnectionResult.Available { IsRootless: true } available => DoctorCheck.Warn(
                 "engine",
                 $"Docker {available.Version} runs in rootless mode: published ports and resource limits may not work.",

@@ -45,6 +45,7 @@ internal sealed class EngineProbe(EngineAddress address, TimeProvider time)
             )
             {
                 OpenFileLimit = host.FindOpenFileLimit(info),
+                FirewallBackend = await engine.FindFirewallBackendAsync(version, ct),
             };
             return new EngineProbeResult(
                 available,
@@ -126,5 +127,10 @@ internal abstract record EngineConnectionResult
     {
         /// <summary>See <see cref="EngineHostSettings.FindOpenFileLimit"/>.</summary>
         public long? OpenFileLimit { get; init; }
+
+        /// <summary>See <see cref="DockerEngine.FindFirewallBackendAsync"/>.</summary>
+        public string? FirewallBackend { get; init; }
+
+        public bool UsesNftables => FirewallBackend?.StartsWith("nftables", StringComparison.Ordinal) is true;
     }
 }

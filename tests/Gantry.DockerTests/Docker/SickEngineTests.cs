@@ -244,6 +244,26 @@ public sealed class SickEngineTests
         Assert.Matches("'team/app:v1': toomanyrequests: slow down", e.Message);
     }
 
+    [Theory]
+    [InlineData("1.48", null)]
+    [InlineData("1.52", "nftables")]
+    public async Task The_firewall_backend_is_read_with_the_API_version_that_has_it(string api, string? backend)
+    {
+        await using var socket = new FakeEngineSocket(
+            FakeEngineSocket.Pinging(
+                line =>
+                    FakeEngineSocket.Answer(
+                        "200 OK",
+                        line == "GET /v1.49/info HTTP/1.1" ? """{"FirewallBackend":{"Driver":"nftables"}}""" : "{}"
+                    ),
+                api
+            )
+        );
+        using var engine = new DockerEngine(socket.Address, TimeProvider.System);
+
+        Assert.Equal(backend, await engine.FindFirewallBackendAsync(new() { Version = "29", ApiVersion = api }, Ct));
+    }
+
     [Fact]
     public async Task A_stalled_pull_times_out()
     {

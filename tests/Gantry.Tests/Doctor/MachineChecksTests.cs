@@ -174,6 +174,17 @@ public sealed class MachineChecksTests
             )
         );
 
+    [Theory]
+    [InlineData("iptables+firewalld", false)]
+    [InlineData("nftables", true)]
+    [InlineData("nftables+firewalld", true)]
+    public void An_engine_with_the_nftables_backend_fails(string backend, bool fails)
+    {
+        var report = Format([EngineCheck.Evaluate("unix:///e", Engine with { FirewallBackend = backend })]);
+
+        Assert.Equal(fails, report.StartsWith("FAIL engine", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Limits_need_cgroups_with_their_controllers() =>
         Assert.Equal(

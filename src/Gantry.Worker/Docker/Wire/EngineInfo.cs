@@ -38,6 +38,9 @@ internal sealed record EngineInfo
     /// <summary>The containerd that the engine uses. Null before API 1.46.</summary>
     public EngineContainerd? Containerd { get; init; }
 
+    /// <summary>Null unless it was requested with API 1.49 or newer.</summary>
+    public EngineFirewall? FirewallBackend { get; init; }
+
     /// <summary>Pairs of a name and a value.</summary>
     public IReadOnlyList<IReadOnlyList<string>>? DriverStatus { get; init; }
 
@@ -95,6 +98,9 @@ internal sealed record EngineInfo
 
 /// <summary>The socket of a containerd.</summary>
 internal sealed record EngineContainerd(string? Address);
+
+/// <summary>What the engine writes its firewall rules with.</summary>
+internal sealed record EngineFirewall(string? Driver);
 
 /// <summary>Drivers that the engine has, by kind.</summary>
 internal sealed record EnginePlugins(
