@@ -15,6 +15,7 @@ public static class ConditionType
     public const string DiskStalled = "disk_stalled";
     public const string DiskUnwritable = "disk_unwritable";
     public const string DrillFailed = "drill_failed";
+    public const string EtcdOutdated = "etcd_outdated";
     public const string FolderLeftBehind = "folder_left_behind";
     public const string FrequentRestarts = "frequent_restarts";
     public const string ImageOutdated = "image_outdated";

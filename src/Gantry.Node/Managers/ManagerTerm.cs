@@ -12,6 +12,7 @@ using Gantry.Manager.Features.Users;
 using Gantry.Manager.Hosting;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.State;
+using Gantry.Manager.State.Etcd;
 using Gantry.Manager.Transport;
 using Gantry.Manager.Transport.OpenApi;
 using Gantry.Model.Api;
@@ -104,6 +105,9 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
                                 ServerSelfChecks.FindStoreProblem(local.IsReadOnly ? null : store, node.DataDirectory),
                             FindLoopProblem = node.Worker.Failures.FindProblem,
                             HasExternalEtcd = node.Settings.Etcd is not null,
+                            EtcdVersions = node.Settings.Etcd is { } etcd
+                                ? new EtcdVersionProbe(etcd, node.Time)
+                                : null,
                         }
                     )
                     .AddSingleton(host.Telemetry)

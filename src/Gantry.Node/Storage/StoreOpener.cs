@@ -48,6 +48,8 @@ internal sealed partial class StoreOpener(ServerSettings settings, TimeProvider 
     private async Task<EtcdStoreMarker> MoveToEtcdAsync(EtcdSettings etcd, EtcdElection election, CancellationToken ct)
     {
         await using var source = await OpenAsync(new SqliteBackend(settings.StorePath), ct);
+        if (!source.Current.Nodes.Any())
+            await ThrowIfOutdatedAsync(etcd, ct);
         var marker = EtcdStoreMarker.FromSnapshot(source.Current);
         var term = (await election.ReadAsync(ct)).Term;
         await CopyToEtcdAsync(source, source.Current, etcd with { Term = term }, ct);
@@ -57,6 +59,15 @@ internal sealed partial class StoreOpener(ServerSettings settings, TimeProvider 
             await election.TryBeginNextTermAsync(term, new ElectedLeader(default, settings.ManagerAddress), ct);
         SwitchToEtcd(marker, etcd);
         return marker;
+    }
+
+    // A cluster that has nodes must still start, and be restored. It gets a condition instead.
+    private async Task ThrowIfOutdatedAsync(EtcdSettings etcd, CancellationToken ct)
+    {
+        var versions = new EtcdVersionProbe(etcd, time);
+        await versions.RefreshAsync(ct);
+        if (versions.Problem is { } problem)
+            throw new StoreOpenException($"{problem} {EtcdVersionProbe.Fix} Or start without --etcd-endpoints.");
     }
 
     /// <summary>Copies a state, with the events of its store, and compares the copy.</summary>

@@ -28,6 +28,7 @@ internal sealed class ConditionReader(
                 StartedAt = managers.StartedAt,
                 StoreProblem = local.FindStoreProblem(),
                 LoopProblem = local.FindLoopProblem(),
+                EtcdVersionProblem = local.EtcdVersions?.Problem,
                 ClockLeadsSince = clock.LeadsSince,
                 FindUnhealthySince = managers.FindUnhealthySince,
                 FindDiskShare = managers.FindDiskShare,

@@ -24,6 +24,9 @@ internal sealed record LocalManager
     /// <summary>Whether the store is in an etcd that the user runs. The managers then need no majority.</summary>
     public bool HasExternalEtcd { get; init; }
 
+    /// <summary>Null unless it <see cref="HasExternalEtcd"/>.</summary>
+    public EtcdVersionProbe? EtcdVersions { get; init; }
+
     /// <summary>Null unless the managers run etcd themselves.</summary>
     public EtcdAdminClient? Etcd { get; init; }
 

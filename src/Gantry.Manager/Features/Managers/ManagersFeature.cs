@@ -14,6 +14,7 @@ internal static class ManagersFeature
         return services
             .AddSingleton<ManagerHealthTracker>()
             .AddSingleton<LeaderLoop, MembershipLoop>()
+            .AddSingleton<LeaderLoop, EtcdVersionLoop>()
             .AddSingleton<IApiRoutes, ManagerLinkRoutes>()
             .AddSingleton<IApiRoutes, ManagerRoutes>();
     }

@@ -43,6 +43,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.DiskStalled] = "The disk of node {0} hangs",
         [ConditionType.DiskUnwritable] = "Node {0} cannot write to its disk",
         [ConditionType.DrillFailed] = "The backup drill of {0} has failed or is overdue",
+        [ConditionType.EtcdOutdated] = "The cluster's etcd is too old",
         [ConditionType.FolderLeftBehind] = "{0} has moved without its host folder",
         [ConditionType.FrequentRestarts] = "{0} keeps failing",
         [ConditionType.RequestsFailing] = "Requests to {0} fail",

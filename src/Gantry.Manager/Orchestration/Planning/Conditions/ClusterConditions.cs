@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Manager.State.Etcd;
 using Gantry.Model.Api;
 using Gantry.Model.Certificates;
 using Gantry.Model.Conditions;
@@ -78,6 +79,14 @@ internal static class ClusterConditions
                 ConditionReason.Failed,
                 loops,
                 "Read the log of the leading manager. If it names no cause that you can correct, report a bug with it.",
+                since: null
+            );
+        if (seen.EtcdVersionProblem is { } outdated)
+            yield return Create(
+                ConditionType.EtcdOutdated,
+                ConditionReason.Incompatible,
+                outdated,
+                EtcdVersionProbe.Fix,
                 since: null
             );
         if (seen.ClockLead > TimeSpan.Zero)
@@ -184,6 +193,9 @@ internal sealed record ManagerObservations(
 
     /// <summary>Why it cannot save changes; null if it can.</summary>
     public string? StoreProblem { get; init; }
+
+    /// <inheritdoc cref="EtcdVersionProbe.Problem"/>
+    public string? EtcdVersionProblem { get; init; }
 
     /// <summary>When it began to lead.</summary>
     public DateTimeOffset? StartedAt { get; init; }
