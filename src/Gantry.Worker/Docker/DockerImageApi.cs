@@ -171,7 +171,7 @@ internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineIma
     {
         await foreach (var progress in http.ReadValuesAsync(stream, call, DockerJsonContext.Default.PullProgress, ct))
         {
-            yield return progress.Error is { } error
+            yield return (progress.ErrorDetail?.Text ?? progress.Error) is { } error
                 ? throw EngineException.CreateRefused(status: null, call, error)
                 : progress;
         }

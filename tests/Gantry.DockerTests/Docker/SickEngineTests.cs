@@ -226,15 +226,17 @@ public sealed class SickEngineTests
         }
     }
 
-    [Fact]
-    public async Task An_error_during_a_pull_is_a_refusal_with_the_registry_message()
+    [Theory]
+    [InlineData("""{"error":"toomanyrequests: slow down"}""")]
+    [InlineData("""{"errorDetail":{"message":"toomanyrequests: slow down"}}""")]
+    public async Task An_error_during_a_pull_is_a_refusal_with_the_registry_message(string error)
     {
-        const string Body = """
+        var body = $$"""
             {"status":"Pulling from team/app","id":"v1"}
-            {"errorDetail":{"message":"toomanyrequests: slow down"},"error":"toomanyrequests: slow down"}
+            {{error}}
             """;
         await using var socket = new FakeEngineSocket(
-            FakeEngineSocket.Pinging(_ => FakeEngineSocket.Answer("200 OK", Body))
+            FakeEngineSocket.Pinging(_ => FakeEngineSocket.Answer("200 OK", body))
         );
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
 

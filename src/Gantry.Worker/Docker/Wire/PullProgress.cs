@@ -20,8 +20,12 @@ internal sealed record PullProgress
     [JsonPropertyName("progressDetail")]
     public ProgressBytes? Bytes { get; init; }
 
+    /// <summary>Deprecated since API 1.48, in favor of <see cref="ErrorDetail"/>.</summary>
     [JsonPropertyName("error")]
     public string? Error { get; init; }
+
+    [JsonPropertyName("errorDetail")]
+    public EngineError? ErrorDetail { get; init; }
 }
 
 /// <summary>The byte counts in a progress message from the engine.</summary>
