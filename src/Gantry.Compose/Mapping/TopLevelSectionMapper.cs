@@ -27,6 +27,7 @@ internal static class TopLevelSectionMapper
             ["volumes"] = static (d, v) => d.Volumes = v,
             ["x-gantry"] = static (d, v) => StackExtensionMapper.Table.Read(v, d),
         },
+        "jobs",
         "models"
     );
 }

@@ -7,6 +7,8 @@ internal static class UnsupportedKeys
 {
     private static readonly Dictionary<string, string> Hints = new()
     {
+        [".jobs"] =
+            "Move each job under `services`. Give it a schedule with `x-gantry.cron`, or run it with `gantry run`.",
         [".models"] =
             "Run the AI model as a separate service, and pass its address to the other services with `environment`.",
         ["networks.*.ipam.options"] = "Gantry assigns addresses itself: only use `config` with a `subnet`.",

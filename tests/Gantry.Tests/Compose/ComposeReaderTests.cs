@@ -106,6 +106,7 @@ public sealed class ComposeReaderTests
     [InlineData("services: {web: }\n", "no_image")]
     [InlineData("services: {web: {image: a}, web: {image: b}}\n", "duplicate_key")]
     [InlineData("services:\n\tweb: {}\n", "yaml_syntax")]
+    [InlineData("jobs: {a: {image: x}}\nservices: {web: {image: a}}\n", "unsupported_key")]
     [InlineData("models: {a: {model: x}}\nservices: {web: {image: a}}\n", "unsupported_key")]
     [InlineData("services: {'a b': {image: a}}\n", "bad_name")]
     [InlineData("services: {web: {image: a, x-gantry: {stragety: epvm}}}\n", "unknown_key")]
