@@ -63,6 +63,7 @@ internal static class DeployWarnings
         [
             new("update_waits", [.. DisruptionBudget.FindWarnings(before.State, spec)]),
             new("shared_by_replicas", [.. SecondWriterFinder.DescribeReplicas(after)]),
+            new("registry_limit", [.. DockerHubLimitCheck.FindNotes(after, request.Logins)]),
             .. request.Notes,
         ];
 
