@@ -1,9 +1,13 @@
 namespace Gantry.Host.Files;
 
 /// <summary>A temporary folder that only this user can read. Disposing it deletes its files.</summary>
-public sealed class WorkFolder(string purpose) : IDisposable
+public sealed class WorkFolder(DirectoryInfo folder) : IDisposable
 {
-    public string FullPath { get; } = Directory.CreateTempSubdirectory($"gantry-{purpose}-").FullName;
+    /// <summary>Creates one among the temporary files of the system, which may be in memory.</summary>
+    public WorkFolder(string purpose)
+        : this(Directory.CreateTempSubdirectory($"gantry-{purpose}-")) { }
+
+    public string FullPath => folder.FullName;
 
     public string GetPath(string name) => Path.Combine(FullPath, name);
 

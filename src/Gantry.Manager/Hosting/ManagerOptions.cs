@@ -3,6 +3,7 @@ using Gantry.Host.Restic;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Ingress;
+using Gantry.Manager.Features.Sources;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -29,6 +30,8 @@ internal sealed record ManagerOptions
     public required FolderBackupStorage Backups { get; init; }
 
     public required ResticProgram Restic { get; init; }
+
+    public required CheckoutFolders Checkouts { get; init; }
 
     public required ServerRuntimeStatus Status { get; init; }
 

@@ -36,6 +36,7 @@ internal static class ManagerServices
             .AddSingleton(options.Blobs)
             .AddSingleton(options.Backups)
             .AddSingleton(options.Restic)
+            .AddSingleton(options.Checkouts)
             .AddSingleton(options.Status)
             .AddSingleton(options.ListManagers)
             .AddSingleton(options.Ids)

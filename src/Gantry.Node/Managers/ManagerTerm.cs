@@ -7,6 +7,7 @@ using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.Features.Managers;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.SingleSignOn;
+using Gantry.Manager.Features.Sources;
 using Gantry.Manager.Features.Telemetry;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Hosting;
@@ -83,6 +84,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
             Blobs = host.Blobs,
             Backups = FolderBackupStorage.FromDataDirectory(node.DataDirectory),
             Restic = new ResticProgram(node.DataDirectory, node.Time),
+            Checkouts = new CheckoutFolders(node.DataDirectory),
             Status = status,
             ListManagers = ListManagers,
             Time = node.Time,

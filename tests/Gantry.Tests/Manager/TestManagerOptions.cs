@@ -2,6 +2,7 @@ using Gantry.Backup.Storage;
 using Gantry.Host.Restic;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Sources;
 using Gantry.Manager.Hosting;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -31,6 +32,7 @@ internal static class TestManagerOptions
             Blobs = new BlobStore(folder, time),
             Backups = FolderBackupStorage.FromDataDirectory(folder),
             Restic = new ResticProgram(folder, time),
+            Checkouts = new CheckoutFolders(folder),
             Status = new ServerRuntimeStatus(
                 "1.2.3",
                 "memory",

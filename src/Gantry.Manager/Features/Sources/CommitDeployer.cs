@@ -24,6 +24,7 @@ internal sealed class CommitDeployer(
     ControlOperationExecutor executor,
     ImageDigestLookup images,
     RegistryAddresses addresses,
+    CheckoutFolders checkouts,
     TimeProvider time
 )
 {
@@ -34,7 +35,7 @@ internal sealed class CommitDeployer(
         JsonSerializer.Deserialize(cipher.Open(source.SealedCredentials), ApiJsonContext.Default.GitCredentials)!;
 
     public GitClient Connect(GitSource source) =>
-        new(ParseUrl(source), OpenCredentials(source), source.HostKey, time)
+        new(ParseUrl(source), OpenCredentials(source), source.HostKey, checkouts.Create(), time)
         {
             AllowRules = SourceAccess.FindCaller(store.Current, source)?.AllowRules ?? [],
         };

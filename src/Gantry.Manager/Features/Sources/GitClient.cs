@@ -13,8 +13,14 @@ namespace Gantry.Manager.Features.Sources;
 /// with limits on time, memory and the size of files. Every failure is a <see cref="GitException"/>.
 /// </summary>
 /// <param name="hostKey">The only key that an SSH server may have.</param>
-internal sealed class GitClient(GitUrl origin, GitCredentials credentials, string? hostKey, TimeProvider time)
-    : IDisposable
+/// <param name="folder">Is deleted with the client.</param>
+internal sealed class GitClient(
+    GitUrl origin,
+    GitCredentials credentials,
+    string? hostKey,
+    WorkFolder folder,
+    TimeProvider time
+) : IDisposable
 {
     /// <summary>The limit for a download, and for the files of a commit.</summary>
     public const long MaxBytes = 256 << 20;
@@ -27,7 +33,7 @@ internal sealed class GitClient(GitUrl origin, GitCredentials credentials, strin
     private static readonly TimeSpan ScanTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>The home folder of git, and the place for its repositories.</summary>
-    public WorkFolder Folder { get; } = new("git");
+    public WorkFolder Folder => folder;
 
     /// <summary>The allow rules of the source. They name the other repositories that may be read with its credentials.</summary>
     public IReadOnlyList<string> AllowRules { get; init; } = [];

@@ -42,6 +42,18 @@ public sealed class GitSourceTests
     }
 
     [Fact]
+    public async Task Commits_are_checked_out_in_the_data_directory_and_none_is_left_there()
+    {
+        await using var shop = await FollowedShop.StartAsync();
+        var checkouts = Path.Combine(shop.Cluster.Nodes[0].Settings.DataDirectory, "checkouts");
+        Directory.CreateDirectory(Path.Combine(checkouts, "of-a-killed-manager"));
+
+        await shop.Cluster.RunAsync(shop.Follow);
+
+        await shop.Cluster.AdvanceUntilAsync(() => Directory.GetFileSystemEntries(checkouts).Length == 0);
+    }
+
+    [Fact]
     public async Task Files_and_settings_are_read_as_by_a_deploy_from_a_checkout()
     {
         await using var shop = await FollowedShop.StartAsync();
