@@ -23,6 +23,9 @@ public sealed record IngressCertificateItem(
     DateTimeOffset? RetryAt
 )
 {
+    /// <summary>The directory URL of the ACME server that has issued it; null if none has, or if that is unknown.</summary>
+    public string? Issuer { get; init; }
+
     public IReadOnlyDictionary<string, string> Labels
     {
         get;

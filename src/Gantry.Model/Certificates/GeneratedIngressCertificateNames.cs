@@ -9,6 +9,10 @@ public static class GeneratedIngressCertificateNames
 
     public static string GetAcmeName(string host) => $"auto:{host}";
 
+    /// <summary>Returns the names of the certificates that an ACME server issues for the hosts of a route.</summary>
+    public static IEnumerable<string> GetAcmeNames(IngressRoute route) =>
+        route.Tls == IngressTlsKeywords.Auto ? route.Hosts.Select(GetAcmeName) : [];
+
     public static string GetInternalName(string host) => $"internal:{host}";
 
     /// <summary>Returns the wildcard that covers a host: <c>*.example.com</c> for <c>app.example.com</c> and for itself.</summary>

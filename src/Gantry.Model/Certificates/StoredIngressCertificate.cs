@@ -53,14 +53,43 @@ public sealed record StoredIngressCertificate(string Name, IngressCertificateSou
     /// <summary>No further attempt before this time.</summary>
     public DateTimeOffset? RetryAt { get; init; }
 
-    /// <summary>The time at which a third of the certificate's lifetime remains.</summary>
-    public DateTimeOffset RenewAt => ValidUntil - ((ValidUntil - ValidFrom) / 3);
+    /// <summary>A deploy can bring <see cref="RetryAt"/> forward, but not before this time.</summary>
+    public DateTimeOffset? EarliestRetryAt { get; init; }
+
+    /// <summary>The ACME server at which the attempts have failed.</summary>
+    public string? FailedDirectory { get; init; }
+
+    /// <summary>The ACME server that has issued it; null if that is unknown.</summary>
+    public string? Directory { get; init; }
+
+    /// <summary>When the ACME server wants it renewed (RFC 9773); null if it has not said so.</summary>
+    public DateTimeOffset? SuggestedRenewAt { get; init; }
+
+    /// <summary>The time at which a third of the certificate's lifetime remains, or an earlier one that its issuer suggests.</summary>
+    public DateTimeOffset RenewAt
+    {
+        get
+        {
+            var regular = ValidUntil - ((ValidUntil - ValidFrom) / 3);
+            return SuggestedRenewAt < regular ? SuggestedRenewAt.Value : regular;
+        }
+    }
 
     public IReadOnlyDictionary<string, string> Labels
     {
         get;
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
+
+    public StoredIngressCertificate WithoutFailures() =>
+        this with
+        {
+            Problem = null,
+            Failures = 0,
+            RetryAt = null,
+            EarliestRetryAt = null,
+            FailedDirectory = null,
+        };
 
     byte[] IEncryptedObject.Ciphertext => SealedKey;
 

@@ -7,6 +7,7 @@ public static class ConditionType
     public const string BackupShrunk = "backup_shrunk";
     public const string BuildOutdated = "build_outdated";
     public const string CertificateExpiring = "certificate_expiring";
+    public const string CertificateFailed = "certificate_failed";
     public const string ClockAhead = "clock_ahead";
     public const string CommitRefused = "commit_refused";
     public const string CommitWaiting = "commit_waiting";

@@ -14,6 +14,7 @@ public static class EventType
     public const string CertificateDnsSet = "certificate.dns_set";
     public const string CertificateFailed = "certificate.failed";
     public const string CertificateIssued = "certificate.issued";
+    public const string CertificateRenewalRequested = "certificate.renewal_requested";
     public const string CertificateRemoved = "certificate.removed";
     public const string CertificateStored = "certificate.stored";
     public const string ClusterUnsettled = "cluster.unsettled";

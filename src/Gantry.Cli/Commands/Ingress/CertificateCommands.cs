@@ -139,6 +139,7 @@ internal static class CertificateCommands
             [
                 new("NAME", (certificate, _) => certificate.Name),
                 new("SOURCE", (certificate, _) => $"{certificate.Source}".ToLowerInvariant()),
+                new("ISSUER", (certificate, _) => certificate.Issuer is { } issuer ? new Uri(issuer).Authority : ""),
                 new("HOSTS", (certificate, cell) => cell.Truncate(string.Join(", ", certificate.Hosts), 60)),
                 new("VALID UNTIL", (certificate, _) =>
                     certificate.ValidUntil is { } until ? $"{until:yyyy-MM-dd}" : ""

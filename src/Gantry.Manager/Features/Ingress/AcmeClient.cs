@@ -31,7 +31,28 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
     public string GetKeyAuthorization(string token) =>
         $"{token}.{Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes(GetPublicJwk().ToJsonString())))}";
 
-    /// <summary>Obtains a certificate for one host.</summary>
+    /// <summary>Finds the account of the key, or registers it.</summary>
+    /// <param name="registration">Is held during that request.</param>
+    /// <exception cref="AcmeException">The server refused.</exception>
+    /// <exception cref="HttpRequestException">The server cannot be reached.</exception>
+    public async Task OpenAccountAsync(string? email, SemaphoreSlim registration, CancellationToken ct)
+    {
+        var address = await GetEndpointAsync("newAccount", ct);
+        JsonArray contact = email is null ? [] : [(JsonNode)$"mailto:{email}"];
+        await registration.WaitAsync(ct);
+        try
+        {
+            var request = new JsonObject { ["termsOfServiceAgreed"] = true, ["contact"] = contact };
+            _account = (await PostAsync(address, request, ct)).Location;
+        }
+        finally
+        {
+            registration.Release();
+        }
+    }
+
+    /// <summary>Obtains a certificate for one host. The account must be open.</summary>
+    /// <param name="replaces">The ID of the certificate that it renews (RFC 9773), which exempts it from rate limits.</param>
     /// <param name="challengeType"><see cref="HttpChallenge"/> or <see cref="TlsAlpnChallenge"/>.</param>
     /// <param name="publishChallenge">Makes the answer to a token available at the host.</param>
     /// <param name="request">The signing request, DER.</param>
@@ -40,19 +61,14 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
     /// <exception cref="HttpRequestException">The server cannot be reached.</exception>
     public async Task<string> ObtainAsync(
         string host,
-        string? email,
+        string? replaces,
         string challengeType,
         Func<string, Task> publishChallenge,
         byte[] request,
         CancellationToken ct
     )
     {
-        await OpenAccountAsync(email, ct);
-        var (order, address) = await PostAsync(
-            await GetEndpointAsync("newOrder", ct),
-            new JsonObject { ["identifiers"] = new JsonArray(new JsonObject { ["type"] = "dns", ["value"] = host }) },
-            ct
-        );
+        var (order, address) = await CreateOrderAsync(host, replaces, ct);
         foreach (var authorization in GetStrings(order["authorizations"]))
             await AuthorizeAsync(authorization, challengeType, publishChallenge, ct);
         await PostAsync(
@@ -68,16 +84,30 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
         return await DownloadAsync(GetRequiredString(issued, "certificate"), ct);
     }
 
-    private async Task OpenAccountAsync(string? email, CancellationToken ct)
+    private async Task<(JsonNode Body, string? Location)> CreateOrderAsync(
+        string host,
+        string? replaces,
+        CancellationToken ct
+    )
     {
-        if (_account is not null)
-            return;
-        JsonArray contact = email is null ? [] : [(JsonNode)$"mailto:{email}"];
-        (_, _account) = await PostAsync(
-            await GetEndpointAsync("newAccount", ct),
-            new JsonObject { ["termsOfServiceAgreed"] = true, ["contact"] = contact },
-            ct
-        );
+        var address = await GetEndpointAsync("newOrder", ct);
+        var order = new JsonObject
+        {
+            ["identifiers"] = new JsonArray(new JsonObject { ["type"] = "dns", ["value"] = host }),
+        };
+        if (replaces is null)
+            return await PostAsync(address, order, ct);
+        try
+        {
+            order["replaces"] = replaces;
+            return await PostAsync(address, order, ct);
+        }
+        catch (AcmeException ex) when (ex.RetryAfter is null)
+        {
+            // The server may have forgotten the certificate, or an interrupted order has replaced it already.
+            order.Remove("replaces");
+            return await PostAsync(address, order, ct);
+        }
     }
 
     private async Task AuthorizeAsync(

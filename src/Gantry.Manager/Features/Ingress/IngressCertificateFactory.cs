@@ -106,7 +106,7 @@ internal static class IngressCertificateFactory
             .Extensions.OfType<X509SubjectAlternativeNameExtension>()
             .SelectMany(e => e.EnumerateDnsNames())
             .Select(n => n.ToLowerInvariant());
-        return before with
+        return before.WithoutFailures() with
         {
             Version = before.Version + 1,
             Hosts = [.. names.Distinct()],
@@ -115,9 +115,7 @@ internal static class IngressCertificateFactory
             ValidFrom = new DateTimeOffset(certificate.NotBefore.ToUniversalTime()),
             ValidUntil = new DateTimeOffset(certificate.NotAfter.ToUniversalTime()),
             Challenges = [],
-            Problem = null,
-            Failures = 0,
-            RetryAt = null,
+            SuggestedRenewAt = null,
         };
     }
 }

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Leadership;
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
 using Gantry.Model.Certificates;
 using Gantry.Model.Events;
@@ -39,52 +39,81 @@ internal sealed partial class IngressCertificateRenewalLoop(
 
     protected override async Task WatchAsync(CancellationToken leadership)
     {
-        // An ACME order can take minutes, so it runs in the background, one at a time. Meanwhile the loop keeps signing
-        // certificates with the cluster's CA.
-        var acmeOrder = Task.CompletedTask;
+        await ForgetFailuresAtOtherServersAsync(leadership);
+
+        // An ACME order can take minutes, so it runs in the background.
+        var orders = new Dictionary<AcmeOrder, Task>();
+        using var registration = new SemaphoreSlim(1);
+        using var ordersCts = CancellationTokenSource.CreateLinkedTokenSource(leadership);
         try
         {
             while (!leadership.IsCancellationRequested)
             {
-                var state = store.Current;
-                if (!cipher.IsLocked)
+                // The snapshot must be newer than the end of an order, or that order would look due again.
+                foreach (var (order, ended) in orders.Where(entry => entry.Value.IsCompleted).ToList())
                 {
-                    var due = RequiredIngressCertificateFinder.FindDue(state, Time.GetUtcNow());
-                    foreach (var required in due.Where(c => c.Source == IngressCertificateSource.Internal))
-                        await SignAsync(required, leadership);
-                    if (acmeOrder.IsCompleted && !state.Settings.IsPausedCopy)
-                    {
-                        await acmeOrder;
-                        acmeOrder = due.FirstOrDefault(c => c.Source == IngressCertificateSource.Acme) is { } next
-                            ? ObtainAsync(next, leadership)
-                            : Task.CompletedTask;
-                    }
-
-                    await RemoveUnneededAsync(state, leadership);
+                    orders.Remove(order);
+                    await ended;
                 }
 
+                var state = store.Current;
+                var next = cipher.IsLocked ? [] : await ReconcileAsync(state, orders.Keys, leadership);
+                foreach (var order in next)
+                    orders[order] = ObtainAsync(order.Required, registration, ordersCts.Token);
+
                 await Task.Delay(MinInterval, Time, leadership);
-                await WaitForChangeAsync(state, acmeOrder, leadership);
+                if (next.Count == 0)
+                    await WaitForChangeAsync(state, orders.Values, leadership);
             }
         }
         finally
         {
-            await acmeOrder.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ordersCts.CancelAsync();
+            await Task.WhenAll(orders.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    /// <summary>
-    /// Waits until the store changes, the running ACME order ends, or <see cref="MaxInterval"/> has passed.
-    /// </summary>
-    private async Task WaitForChangeAsync(Snapshot state, Task acmeOrder, CancellationToken ct)
+    /// <returns>The ACME orders to start.</returns>
+    private async Task<List<AcmeOrder>> ReconcileAsync(
+        Snapshot state,
+        IReadOnlyCollection<AcmeOrder> running,
+        CancellationToken ct
+    )
+    {
+        var due = RequiredIngressCertificateFinder.FindDue(state, acme.Directory, Time.GetUtcNow());
+        foreach (var required in due.Where(c => c.Source == IngressCertificateSource.Internal))
+            await SignAsync(required, ct);
+        await RemoveUnneededAsync(state, ct);
+        return state.Settings.IsPausedCopy ? [] : AcmeOrderQueue.SelectNext(state, due, running);
+    }
+
+    /// <summary>Waits until the store changes, an ACME order ends, or <see cref="MaxInterval"/> has passed.</summary>
+    private async Task WaitForChangeAsync(Snapshot state, IEnumerable<Task> orders, CancellationToken ct)
     {
         using var timeoutCts = new CancellationTokenSource(MaxInterval, Time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
-        var changed = store.WaitForChangeAsync(state.Revision, linkedCts.Token);
-        await (acmeOrder.IsCompleted ? changed : Task.WhenAny(changed, acmeOrder)).ConfigureAwait(
-            ConfigureAwaitOptions.SuppressThrowing
-        );
+        await Task.WhenAny([store.WaitForChangeAsync(state.Revision, linkedCts.Token), .. orders]);
         await timeoutCts.CancelAsync();
+    }
+
+    // The refusals and limits of one server say nothing about another.
+    private async Task ForgetFailuresAtOtherServersAsync(CancellationToken ct)
+    {
+        var names = store
+            .Current.Certificates.Where(c => c.FailedDirectory is { } failed && failed != acme.Directory.AbsoluteUri)
+            .Select(c => c.Name)
+            .ToList();
+        foreach (var name in names)
+        {
+            await store.UpdateAsync(
+                tx =>
+                {
+                    if (tx.State.FindCertificate(name) is { } failed)
+                        tx.Put(failed.WithoutFailures());
+                },
+                ct
+            );
+        }
     }
 
     private async Task SignAsync(RequiredIngressCertificate required, CancellationToken ct) =>
@@ -115,25 +144,32 @@ internal sealed partial class IngressCertificateRenewalLoop(
             ct
         );
 
-    private async Task ObtainAsync(RequiredIngressCertificate required, CancellationToken ct)
+    /// <param name="registration">Is held while an order opens the account, which a server may not create twice at once.</param>
+    private async Task ObtainAsync(
+        RequiredIngressCertificate required,
+        SemaphoreSlim registration,
+        CancellationToken ct
+    )
     {
         try
         {
+            RejectDowngrade(required);
             using var accountKey = await GetOrCreateAccountKeyAsync(ct);
-            using var http = CreateHttpClient(acme);
+            using var http = acme.CreateHttpClient();
+            var client = new AcmeClient(http, acme.Directory, accountKey, Time);
+            await client.OpenAccountAsync(acme.Email, registration, ct);
             using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
             var request = IngressCertificateFactory.CreateRequest(required.Host, keyPair).CreateSigningRequest();
             var chain = RequiredIngressCertificateFinder.FindDnsProvider(store.Current, required.Host) is { } provider
                 ? await new LegoClient(acme, cipher, Time).ObtainAsync(provider, accountKey, request, ct)
-                : await OrderCertificateAsync(
-                    required,
-                    new AcmeClient(http, acme.Directory, accountKey, Time),
-                    request,
-                    ct
-                );
+                : await OrderCertificateAsync(required, client, request, ct);
             await UpdateCertificateAsync(
                 required,
-                existing => IngressCertificateFactory.Read(existing, chain, keyPair.ExportPkcs8PrivateKeyPem(), cipher),
+                existing =>
+                    IngressCertificateFactory.Read(existing, chain, keyPair.ExportPkcs8PrivateKeyPem(), cipher) with
+                    {
+                        Directory = acme.Directory.AbsoluteUri,
+                    },
                 EventType.CertificateIssued,
                 _ => $"The certificate for {required.Host} was issued.",
                 ct
@@ -156,6 +192,18 @@ internal sealed partial class IngressCertificateRenewalLoop(
         }
     }
 
+    private void RejectDowngrade(RequiredIngressCertificate required)
+    {
+        var state = store.Current;
+        if (
+            state.FindCertificate(required.Name) is { } existing
+            && RequiredIngressCertificateFinder.IsDowngrade(state, existing, acme.Directory, Time.GetUtcNow())
+        )
+            throw new AcmeException(
+                $"{acme.Directory} is a staging server, whose certificates browsers do not trust. Change --acme-directory, or accept such a certificate with 'gantry certificate rm {required.Name}'."
+            );
+    }
+
     /// <summary>
     /// Orders a certificate with the HTTP-01 challenge, and falls back to TLS-ALPN-01, because port 80 may be closed.
     /// Returns the certificate chain.
@@ -168,6 +216,11 @@ internal sealed partial class IngressCertificateRenewalLoop(
     )
     {
         var failures = new List<string>();
+        var replaces =
+            store.Current.FindCertificate(required.Name) is { SuggestedRenewAt: not null } existing
+            && existing.Directory == acme.Directory.AbsoluteUri
+                ? RenewalInfoClient.FindCertificateId(existing.Chain)
+                : null;
         foreach (
             var (challengeType, port) in new[]
             {
@@ -178,8 +231,10 @@ internal sealed partial class IngressCertificateRenewalLoop(
         {
             if (RequiredIngressCertificateFinder.FindPublisher(store.Current, port) is { } publisher)
             {
+                // The users of the route's stack see the reason, and may not know of other stacks.
+                var isOwn = publisher.Stack == CertificateConditions.FindStack(store.Current, required.Name);
                 failures.Add(
-                    $"Port {port} is published by service {publisher}, so the ACME server cannot reach the ingress."
+                    $"Port {port} is published by {(isOwn ? $"service {publisher.FullName}" : "another stack")}, so the ACME server cannot reach the ingress."
                 );
                 continue;
             }
@@ -188,7 +243,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
             {
                 return await client.ObtainAsync(
                     required.Host,
-                    acme.Email,
+                    replaces,
                     challengeType,
                     token =>
                         PublishChallengeAsync(
@@ -246,8 +301,11 @@ internal sealed partial class IngressCertificateRenewalLoop(
     private StoredIngressCertificate WithFailure(StoredIngressCertificate existing, string reason, TimeSpan retryAfter)
     {
         var backoff = RetryBackoff.GetDelay(existing.Failures);
+        var allowedAt = Time.GetUtcNow() + retryAfter;
         return existing with
         {
+            FailedDirectory = acme.Directory.AbsoluteUri,
+            EarliestRetryAt = existing.EarliestRetryAt > allowedAt ? existing.EarliestRetryAt : allowedAt,
             Problem = reason,
             Failures = existing.Failures + 1,
             RetryAt = Time.GetUtcNow() + (retryAfter > backoff ? retryAfter : backoff),
@@ -293,6 +351,8 @@ internal sealed partial class IngressCertificateRenewalLoop(
             account = await store.UpdateAsync(
                 tx =>
                 {
+                    if (tx.State.FindCertificate(name) is { } ofOtherOrder)
+                        return ofOtherOrder;
                     var created = new StoredIngressCertificate(
                         name,
                         IngressCertificateSource.AcmeAccount,
@@ -326,23 +386,6 @@ internal sealed partial class IngressCertificateRenewalLoop(
                 ct
             );
         }
-    }
-
-    private static HttpClient CreateHttpClient(AcmeSettings settings)
-    {
-        var handler = new SocketsHttpHandler();
-        if (settings.Roots is { } pem)
-        {
-            var roots = new X509Certificate2Collection();
-            roots.ImportFromPem(pem);
-            handler.SslOptions.CertificateChainPolicy = ClusterCertificateValidator.CreatePolicy([.. roots]);
-        }
-
-        return new HttpClient(handler)
-        {
-            Timeout = TimeSpan.FromSeconds(30),
-            DefaultRequestHeaders = { { "User-Agent", "gantry" } },
-        };
     }
 
     [LoggerMessage(LogLevel.Information, "The certificate for {Host} was issued")]

@@ -13,6 +13,7 @@ internal static class IngressFeature
             .AddSingleton<RemoveCertificateOperation>()
             .AddSingleton<StoreCertificateOperation>()
             .AddSingleton<LeaderLoop, IngressCertificateRenewalLoop>()
+            .AddSingleton<LeaderLoop, RenewalInfoLoop>()
             .AddSingleton<IApiRoutes, DnsProviderRoutes>()
             .AddSingleton<IApiRoutes, IngressApiRoutes>();
 }

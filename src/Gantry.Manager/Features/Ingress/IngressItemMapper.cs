@@ -55,6 +55,7 @@ internal static class IngressItemMapper
             certificate.RetryAt
         )
         {
+            Issuer = certificate.Directory,
             Labels = certificate.Labels,
         };
     }

@@ -1,6 +1,7 @@
 using Gantry.Manager.State;
 using Gantry.Model.Certificates;
 using Gantry.Model.Ingress;
+using Gantry.Model.Services;
 
 namespace Gantry.Manager.Features.Ingress;
 
@@ -8,16 +9,27 @@ namespace Gantry.Manager.Features.Ingress;
 internal static class RequiredIngressCertificateFinder
 {
     /// <returns>
-    /// The certificates that are missing or have a third of their lifetime left, unless an attempt failed recently.
+    /// The certificates that are missing, due for renewal or from another ACME server, unless an attempt failed recently.
     /// </returns>
-    public static IReadOnlyList<RequiredIngressCertificate> FindDue(Snapshot state, DateTimeOffset now) =>
-        [
-            .. FindAll(state)
-                .Where(n =>
-                    state.FindCertificate(n.Name) is not { } existing
-                    || ((existing.Version == 0 || existing.RenewAt <= now) && !(existing.RetryAt > now))
-                ),
-        ];
+    public static IReadOnlyList<RequiredIngressCertificate> FindDue(
+        Snapshot state,
+        Uri directory,
+        DateTimeOffset now
+    ) => [.. FindAll(state).Where(required => IsDue(state, required, directory, now))];
+
+    /// <summary>Whether a staging server would replace a certificate that browsers may trust.</summary>
+    public static bool IsDowngrade(Snapshot state, StoredIngressCertificate existing, Uri directory, DateTimeOffset now)
+    {
+        if (existing.ValidUntil <= now || !AcmeDirectories.IsStaging(directory.AbsoluteUri))
+            return false;
+
+        // One of unknown origin is from a server at which the cluster has an account.
+        return existing.Directory is { } issuer
+            ? !AcmeDirectories.IsStaging(issuer)
+            : state.Certificates.Any(c =>
+                c.Source == IngressCertificateSource.AcmeAccount && !AcmeDirectories.IsStaging(c.Name)
+            );
+    }
 
     /// <returns>
     /// The names of generated certificates that no route uses. ACME certificates are kept until they expire, because
@@ -37,21 +49,28 @@ internal static class RequiredIngressCertificateFinder
             .Select(c => c.Name);
     }
 
-    /// <returns>
-    /// Full name of a service that publishes the port, so that the ingress does not get its requests.
-    /// </returns>
-    public static string? FindPublisher(Snapshot state, int port) =>
-        state
-            .Services.FirstOrDefault(s =>
-                s is { IsRemoved: false, IsStopped: false }
-                && s.PublishedPorts.Concat(s.Spec.Container.HostPorts)
-                    .Any(p => p.Protocol == "tcp" && p.Published == port)
-            )
-            ?.FullName;
+    /// <returns>A service that publishes the port, so that the ingress does not get its requests.</returns>
+    public static Service? FindPublisher(Snapshot state, int port) =>
+        state.Services.FirstOrDefault(s =>
+            s is { IsRemoved: false, IsStopped: false }
+            && s.PublishedPorts.Concat(s.Spec.Container.HostPorts).Any(p => p.Protocol == "tcp" && p.Published == port)
+        );
 
     /// <returns>The provider of the nearest domain; null if the host needs another challenge.</returns>
     public static DnsProvider? FindDnsProvider(Snapshot state, string host) =>
         state.GetAll<DnsProvider>().Where(provider => provider.Covers(host)).MaxBy(provider => provider.Domain.Length);
+
+    private static bool IsDue(Snapshot state, RequiredIngressCertificate required, Uri directory, DateTimeOffset now)
+    {
+        if (state.FindCertificate(required.Name) is not { } existing)
+            return true;
+        if (existing.RetryAt > now)
+            return false;
+        if (existing.Version == 0 || existing.RenewAt <= now)
+            return true;
+        var isFromAnotherServer = existing.Directory is { } issuer && issuer != directory.AbsoluteUri;
+        return isFromAnotherServer && !IsDowngrade(state, existing, directory, now);
+    }
 
     private static IEnumerable<RequiredIngressCertificate> FindAll(Snapshot state)
     {

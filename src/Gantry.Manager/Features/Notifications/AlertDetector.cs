@@ -35,6 +35,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.BackupShrunk] = "The backups of {0} have shrunk",
         [ConditionType.BuildOutdated] = "Stack {0} runs an image of older code",
         [ConditionType.CertificateExpiring] = "Certificate {0} expires",
+        [ConditionType.CertificateFailed] = "Certificate {0} was not issued",
         [ConditionType.ClockAhead] = "A manager's clock was wrong",
         [ConditionType.CommitRefused] = "A commit for {0} was refused",
         [ConditionType.CommitWaiting] = "A commit for {0} waits for an image",
@@ -199,6 +200,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         {
             { Reason: ConditionReason.NodeUnreachable or ConditionReason.NodeIsolated } => null,
             { Reason: ConditionReason.Paused }
+            or { Type: ConditionType.CertificateFailed, Reason: ConditionReason.NotRenewed }
             or {
                 Type: ConditionType.SourceUnreachable or ConditionType.CommitWaiting or ConditionType.BuildOutdated
             } => LongGrace,

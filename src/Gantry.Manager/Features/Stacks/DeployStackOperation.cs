@@ -295,7 +295,10 @@ internal sealed class DeployStackOperation(
             return new StackChangeOutcome.InvalidCompose(problems);
         }
 
-        return outcome.WithWarnings([.. warnings, .. DeployWarnings.FindNotes(before, after, spec, request)]);
+        return outcome.WithWarnings([
+            .. warnings,
+            .. DeployWarnings.FindNotes(before, after, spec, request, context.Now),
+        ]);
     }
 
     private StackChangeOutcome Store(ChangeContext context, StackSpec spec, PreparedStackDeployment request)

@@ -58,9 +58,11 @@ internal static class DeployWarnings
         DeclaredStack before,
         DeclaredStack after,
         StackSpec spec,
-        PreparedStackDeployment request
+        PreparedStackDeployment request,
+        DateTimeOffset now
     ) =>
         [
+            new("certificate_failed", [.. CertificateRetryDeployHook.FindWarnings(after.State, spec, now)]),
             new("update_waits", [.. DisruptionBudget.FindWarnings(before.State, spec)]),
             new("shared_by_replicas", [.. SecondWriterFinder.DescribeReplicas(after)]),
             new("registry_limit", [.. DockerHubLimitCheck.FindNotes(after, request.Logins)]),

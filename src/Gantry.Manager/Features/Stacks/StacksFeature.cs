@@ -17,6 +17,7 @@ internal static class StacksFeature
             .AddSingleton<StopStackOperation>()
             .AddSingleton<SopsDecryptor>()
             .AddSingleton<ComposeBundleSecretReader>()
+            .AddSingleton<IStackDeployHook, CertificateRetryDeployHook>()
             .AddSingleton<IApiRoutes, StackKeyRoutes>()
             .AddSingleton<IApiRoutes, StackRoutes>();
 }

@@ -155,7 +155,13 @@ internal sealed class NodeIngressConfigs
                     let certificate = shown
                         .Names.Select(state.FindCertificate)
                         .Where(c => c?.Version > 0)
-                        .MaxBy(c => (c!.Source != IngressCertificateSource.Internal, c.ValidUntil))
+                        .MaxBy(c =>
+                            (
+                                c!.Source != IngressCertificateSource.Internal,
+                                !AcmeDirectories.IsStaging(c.Directory),
+                                c.ValidUntil
+                            )
+                        )
                     where certificate is not null
                     group shown.Host by certificate into hosts
                     orderby hosts.Key.Name

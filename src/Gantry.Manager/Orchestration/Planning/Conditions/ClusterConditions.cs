@@ -1,7 +1,6 @@
 using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
 using Gantry.Model.Api;
-using Gantry.Model.Certificates;
 using Gantry.Model.Conditions;
 using Gantry.Model.Ids;
 
@@ -31,7 +30,7 @@ internal static class ClusterConditions
             .. PlacementConditions.Derive(state, seen.Now),
             .. SourceConditions.Derive(state),
             .. BackupConditions.Derive(state, seen.Now),
-            .. DeriveForCertificates(state, seen.Now),
+            .. CertificateConditions.Derive(state, seen.Now),
             .. TokenConditions.Derive(state, seen.Now),
         ];
 
@@ -151,31 +150,6 @@ internal static class ClusterConditions
         {
             Stack = stack.Name,
             Since = failure.Since,
-        };
-
-    // Renewals begin when a third of the lifetime remains, so a quarter means that they have failed for a while.
-    private static IEnumerable<Condition> DeriveForCertificates(Snapshot state, DateTimeOffset now) =>
-        from certificate in state.Certificates
-        where certificate.Version > 0
-        let wildcard = GeneratedIngressCertificateNames.GetWildcard(certificate.Name)
-        where
-            certificate.Source != IngressCertificateSource.Acme
-            || !(
-                state.FindCertificate(GeneratedIngressCertificateNames.GetAcmeName(wildcard))?.ValidUntil
-                > certificate.ValidUntil
-            )
-        let since = GetWarningTime(certificate.ValidFrom, certificate.ValidUntil)
-        where since < now
-        select new Condition(
-            Condition.OfCertificate,
-            certificate.Name,
-            ConditionType.CertificateExpiring,
-            ConditionReason.NotRenewed,
-            $"It is valid until {certificate.ValidUntil:u}. {certificate.Problem ?? "It has not been renewed."}",
-            "Store a new one, or correct what prevents its renewal. See: gantry certificate ls"
-        )
-        {
-            Since = since,
         };
 }
 

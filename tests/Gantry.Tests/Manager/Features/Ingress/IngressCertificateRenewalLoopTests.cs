@@ -25,6 +25,8 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
+    private AcmeSettings Settings => new(new Uri($"http://{_acme.LocalEndpoint}/dir"));
+
     public async ValueTask InitializeAsync()
     {
         _acme.Start();
@@ -57,6 +59,53 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
 
         Assert.Equal(1, (await WaitUntilAsync(GeneratedIngressCertificateNames.GetInternalName("own.test"))).Version);
         Assert.Null(_store.Current.FindCertificate(GeneratedIngressCertificateNames.GetAcmeName("slow.test")));
+    }
+
+    [Fact]
+    public async Task An_order_that_hangs_does_not_delay_the_next()
+    {
+        Lead();
+        await RouteAsync("web", "slow.test", IngressTlsKeywords.Auto);
+        using var first = await _acme.AcceptTcpClientAsync(Ct);
+
+        await RouteAsync("api", "good.test", IngressTlsKeywords.Auto);
+        using var second = await _acme.AcceptTcpClientAsync(Ct);
+
+        Assert.Null(_store.Current.FindCertificate(GeneratedIngressCertificateNames.GetAcmeName("slow.test")));
+    }
+
+    [Fact]
+    public async Task A_certificate_whose_suggested_window_has_passed_is_due()
+    {
+        var now = TimeProvider.System.GetUtcNow();
+        var cipher = new DataKeyCipher(new byte[32]);
+        var issued = IngressCertificateFactory.Sign(
+            new StoredIngressCertificate("auto:revoked.test", IngressCertificateSource.Acme, now),
+            "revoked.test",
+            IngressCertificateFactory.CreateAuthority(cipher, now),
+            cipher,
+            now
+        );
+        await _store.UpdateAsync(tx => tx.Put(issued), Ct);
+        await RouteAsync("web", "revoked.test", IngressTlsKeywords.Auto);
+        var before = _store.Current;
+
+        _leading = new RenewalInfoLoop(
+            _store,
+            Settings,
+            TimeProvider.System,
+            NullLogger<RenewalInfoLoop>.Instance
+        ).RunAsync(_leadership.Token);
+        await RespondAsync("200 OK", $$"""{"renewalInfo":"http://{{_acme.LocalEndpoint}}/ari/"}""");
+        var request = await RespondAsync(
+            "200 OK",
+            """{"suggestedWindow":{"start":"2020-01-01T00:00:00Z","end":"2020-01-02T00:00:00.123456789Z"}}"""
+        );
+        await _store.WaitForChangeAsync(before.Revision, Ct);
+
+        Assert.Matches(@"^GET /ari/[\w-]+\.[\w-]+ ", request);
+        Assert.Empty(RequiredIngressCertificateFinder.FindDue(before, Settings.Directory, now));
+        Assert.Single(RequiredIngressCertificateFinder.FindDue(_store.Current, Settings.Directory, now));
     }
 
     [Theory]
@@ -100,32 +149,32 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
                 ("429 Too Many Requests\r\nRetry-After: 10800", """{"detail":"Too many orders."}"""),
             }
         )
-        {
-            using var requested = await _acme.AcceptTcpClientAsync(Ct);
-            _ = await requested.GetStream().ReadAsync(new byte[4096], Ct);
-            await requested
-                .GetStream()
-                .WriteAsync(
-                    Encoding.ASCII.GetBytes(
-                        $"HTTP/1.1 {head}\r\nConnection: close\r\nContent-Length: {body.Length}\r\n\r\n{body}"
-                    ),
-                    Ct
-                );
-            await requested.GetStream().CopyToAsync(Stream.Null, Ct);
-        }
+            await RespondAsync(head, body);
 
         var certificate = await WaitUntilAsync(GeneratedIngressCertificateNames.GetAcmeName("many.test"));
         Assert.Contains("Too many orders.", certificate.Problem, StringComparison.Ordinal);
         Assert.InRange(certificate.RetryAt!.Value.AddHours(-3), before, TimeProvider.System.GetUtcNow());
+        Assert.True(certificate.EarliestRetryAt >= before.AddHours(3));
+    }
+
+    /// <returns>The request.</returns>
+    private async Task<string> RespondAsync(string head, string body)
+    {
+        using var requested = await _acme.AcceptTcpClientAsync(Ct);
+        var request = new byte[4096];
+        var length = await requested.GetStream().ReadAsync(request, Ct);
+        var response = $"HTTP/1.1 {head}\r\nConnection: close\r\nContent-Length: {body.Length}\r\n\r\n{body}";
+        await requested.GetStream().WriteAsync(Encoding.ASCII.GetBytes(response), Ct);
+        await requested.GetStream().CopyToAsync(Stream.Null, Ct);
+        return Encoding.ASCII.GetString(request, 0, length);
     }
 
     private void Lead()
     {
-        var settings = new AcmeSettings(new Uri($"http://{_acme.LocalEndpoint}/dir"));
         _leading = new IngressCertificateRenewalLoop(
             _store,
             new DataKeyCipher(new byte[32]),
-            settings,
+            Settings,
             TimeProvider.System,
             NullLogger<IngressCertificateRenewalLoop>.Instance
         ).RunAsync(_leadership.Token);

@@ -10,6 +10,9 @@ namespace Gantry.Tests.Manager.Features.Ingress;
 /// <summary>Certificates are made once, renewed in time, and not asked for again and again when that fails.</summary>
 public sealed class RequiredIngressCertificateFinderTests
 {
+    private const string Production = "https://acme-v02.api.letsencrypt.org/directory";
+    private const string Staging = "https://acme-staging-v02.api.letsencrypt.org/directory";
+
     private static readonly DateTimeOffset Now = SampleObjects.Time;
 
     private readonly Transaction _tx = SampleObjects.Draft();
@@ -90,6 +93,71 @@ public sealed class RequiredIngressCertificateFinderTests
         );
     }
 
-    private List<string> Due(DateTimeOffset now) =>
-        [.. RequiredIngressCertificateFinder.FindDue(_tx.State, now).Select(n => n.Name)];
+    [Theory]
+    [InlineData(Production, Production, false)]
+    [InlineData(Staging, Production, true)]
+    [InlineData("https://ca.example.com/dir", Production, true)]
+    [InlineData(null, Production, false)]
+    [InlineData(Production, Staging, false)]
+    [InlineData("https://staging.example.com/dir", Staging, true)]
+    public void Another_ACME_server_issues_a_certificate_again_unless_it_is_for_staging(
+        string? issuer,
+        string directory,
+        bool isDue
+    )
+    {
+        _tx.Put(CreateIssued(issuer));
+
+        Assert.Equal(isDue, Due(Now, directory).Contains("auto:auto.test"));
+    }
+
+    [Theory]
+    [InlineData(Production, Production, 70, true)]
+    [InlineData(Production, Production, 90, false)]
+    [InlineData(Staging, Production, 70, false)]
+    [InlineData(null, Production, 70, true)]
+    [InlineData(null, Staging, 70, false)]
+    public void A_staging_server_does_not_renew_a_valid_certificate_of_another(
+        string? issuer,
+        string account,
+        int days,
+        bool isRefused
+    )
+    {
+        var name = GeneratedIngressCertificateNames.GetAccountName(new Uri(account));
+        _tx.Put(new StoredIngressCertificate(name, IngressCertificateSource.AcmeAccount, Now));
+
+        Assert.Equal(
+            isRefused,
+            RequiredIngressCertificateFinder.IsDowngrade(
+                _tx.State,
+                CreateIssued(issuer),
+                new Uri(Staging),
+                Now.AddDays(days)
+            )
+        );
+    }
+
+    [Theory]
+    [InlineData(10, 10)]
+    [InlineData(89, 60)]
+    public void The_ACME_server_can_bring_a_renewal_forward_but_not_put_it_off(int suggested, int renewed)
+    {
+        _tx.Put(CreateIssued(Production) with { SuggestedRenewAt = Now.AddDays(suggested) });
+
+        Assert.DoesNotContain("auto:auto.test", Due(Now.AddDays(renewed - 1)));
+        Assert.Contains("auto:auto.test", Due(Now.AddDays(renewed)));
+    }
+
+    private static StoredIngressCertificate CreateIssued(string? issuer) =>
+        new("auto:auto.test", IngressCertificateSource.Acme, Now)
+        {
+            Version = 1,
+            ValidFrom = Now,
+            ValidUntil = Now.AddDays(90),
+            Directory = issuer,
+        };
+
+    private List<string> Due(DateTimeOffset now, string directory = Production) =>
+        [.. RequiredIngressCertificateFinder.FindDue(_tx.State, new Uri(directory), now).Select(n => n.Name)];
 }

@@ -7,6 +7,7 @@ using Gantry.Model.Backups;
 using Gantry.Model.Certificates;
 using Gantry.Model.Conditions;
 using Gantry.Model.Ids;
+using Gantry.Model.Ingress;
 using Gantry.Model.Jobs;
 using Gantry.Model.Nodes;
 using Gantry.Model.Notifications;
@@ -170,6 +171,25 @@ public sealed class AlertTests : IAsyncLifetime
                     ValidUntil = _now.AddDays(daysLeft),
                 }
             );
+    }
+
+    [Fact]
+    public void A_certificate_that_is_not_issued_is_reported_to_its_stack_with_the_reason()
+    {
+        var web = _tx.State.Services.First();
+        var route = new IngressRoute(80) { Hosts = ["shop.test"], Tls = IngressTlsKeywords.Auto };
+        _tx.Put(web with { FileSpec = web.FileSpec with { Ingress = [route] } });
+        _tx.Put(
+            new StoredIngressCertificate("auto:shop.test", IngressCertificateSource.Acme, _now)
+            {
+                Problem = "NXDOMAIN.",
+            }
+        );
+
+        Advance(TimeSpan.Zero);
+
+        Assert.Equal(["certificate_failed auto:shop.test"], Advance(AlertDetector.Grace));
+        Assert.StartsWith("NXDOMAIN.", Assert.Single(GetQueue("shop")).Alert.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
