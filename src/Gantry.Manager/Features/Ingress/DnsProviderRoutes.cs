@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Gantry.Client.Routes;
-using Gantry.Host.Files;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
@@ -51,10 +50,7 @@ internal sealed class DnsProviderRoutes(StateStore store, DataKeyCipher cipher, 
             IngressHostNameNormalizer.Normalize(request.Http.GetRouteText("domain")),
             request.ReadBody()
         );
-        if (
-            (Validate(domain, body) ?? (ProgramLocator.Find("lego") is null ? LegoClient.MissingMessage : null)) is
-            { } problem
-        )
+        if ((Validate(domain, body) ?? await FindLegoProblemAsync(request.Aborted)) is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
         var plaintext = JsonSerializer.SerializeToUtf8Bytes(body, ApiJsonContext.Default.PutDnsProviderRequest);
         if (plaintext.Length > MaxRequestBytes)
@@ -108,6 +104,19 @@ internal sealed class DnsProviderRoutes(StateStore store, DataKeyCipher cipher, 
             request.IsDryRun,
             request.Aborted
         );
+    }
+
+    private async Task<string?> FindLegoProblemAsync(CancellationToken ct)
+    {
+        try
+        {
+            await LegoClient.FindAsync(time, ct);
+            return null;
+        }
+        catch (AcmeException ex)
+        {
+            return ex.Message;
+        }
     }
 
     private DnsProviderItem Record(Transaction tx, Actor actor, DnsProvider provider, string type, string verb)

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text.Json;
@@ -15,17 +16,37 @@ namespace Gantry.Manager.Features.Ingress;
 /// </summary>
 internal sealed class LegoClient(AcmeSettings acme, DataKeyCipher cipher, TimeProvider time)
 {
-    public const string MissingMessage =
-        $"The DNS challenge needs lego 4.19 or a later 4.x, which the leading manager lacks. Download it from https://go-acme.github.io/lego to {ProgramLocator.LocalFolder}/lego on each manager.";
-
-    /// <summary>What lego calls an account without an address.</summary>
-    private const string NoEmail = "noemail@example.com";
+    private const string Remedy =
+        $"Download it from https://go-acme.github.io/lego to {ProgramLocator.LocalFolder}/lego on each manager.";
 
     private const int MinSecretLength = 8;
     private const int MaxErrorLength = 800;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(20);
+    private static readonly TimeSpan VersionTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>Finds this machine's lego, and how to call it.</summary>
+    /// <exception cref="AcmeException">lego is missing, or its version is not supported.</exception>
+    public static async Task<LegoProgram> FindAsync(TimeProvider time, CancellationToken ct)
+    {
+        const string Need = "The DNS challenge needs lego 4.19 to 5.x";
+        var path = ProgramLocator.Find("lego")
+            ?? throw new AcmeException($"{Need}, which the leading manager lacks. {Remedy}");
+        var start = new ProcessStartInfo(path, ["--version"]);
+        ChildProcess.RestrictEnvironment(start);
+        try
+        {
+            var output = (await ChildProcess.RunAsync(start, Stream.Null, VersionTimeout, time, ct)).Output.Trim();
+            return LegoProgram.FromVersion(path, output)
+                ?? throw new AcmeException($"{Need}, but {path} on the leading manager says '{output}'. {Remedy}");
+        }
+        catch (Exception ex) when (ex is Win32Exception or TimeoutException)
+        {
+            throw new AcmeException($"{Need}, but {path} on the leading manager does not run: {ex.Message} {Remedy}");
+        }
+    }
+
+    /// <param name="accountKey">The key of an account that the server knows.</param>
     /// <param name="signingRequest">In DER format.</param>
     /// <returns>The chain in PEM format.</returns>
     /// <exception cref="AcmeException">lego is missing, or has failed.</exception>
@@ -36,15 +57,14 @@ internal sealed class LegoClient(AcmeSettings acme, DataKeyCipher cipher, TimePr
         CancellationToken ct
     )
     {
+        var lego = await FindAsync(time, ct);
         using var folder = new WorkFolder("lego");
-
-        // With a key that the server knows, lego's registration returns the cluster's account.
-        var (server, account) = (acme.Directory.Authority.Replace(':', '_'), acme.Email ?? NoEmail);
-        folder.Write($"accounts/{server}/{account}/keys/{account}.key", accountKey.ExportECPrivateKeyPem());
+        foreach (var (name, content) in lego.ListAccountFiles(acme, accountKey.ExportECPrivateKeyPem()))
+            folder.Write(name, content);
         var request = folder.Write("request.pem", PemEncoding.WriteString("CERTIFICATE REQUEST", signingRequest));
         var start = new ProcessStartInfo(
-            ProgramLocator.Find("lego") ?? throw new AcmeException(MissingMessage),
-            [$"--path={folder.FullPath}", $"--csr={request}", .. ListOptions(provider.Settings), "run"]
+            lego.Path,
+            lego.ListArguments(acme, provider.Settings, folder.FullPath, request)
         )
         {
             WorkingDirectory = folder.FullPath,
@@ -67,36 +87,17 @@ internal sealed class LegoClient(AcmeSettings acme, DataKeyCipher cipher, TimePr
             ct
         );
         if (!result.IsOk)
-            throw new AcmeException($"lego: {DescribeFailure(result, variables.Values)}");
+            throw new AcmeException($"lego: {DescribeFailure(lego, result, variables.Values)}");
         var chain = Directory.GetFiles(folder.GetPath("certificates"), "*.crt").MinBy(file => file.Length)!;
         return await File.ReadAllTextAsync(chain, ct);
     }
 
-    private IEnumerable<string> ListOptions(DnsProviderSettings settings) =>
-        [
-            "--accept-tos",
-            $"--server={acme.Directory}",
-            .. acme.Email is { } email ? [$"--email={email}"] : Array.Empty<string>(),
-            $"--dns={settings.Provider}",
-            .. (settings.Resolvers ?? []).Select(resolver => $"--dns.resolvers={resolver}"),
-            .. settings.Delay is { } delay
-                ? [$"--dns.propagation-wait={(int)delay.TotalSeconds}s"]
-                : Array.Empty<string>(),
-        ];
-
     // Every viewer can read the reason, and a provider's error may quote a credential.
-    private static string DescribeFailure(ProcessResult result, IEnumerable<string> values)
+    private static string DescribeFailure(LegoProgram lego, ProcessResult result, IEnumerable<string> values)
     {
-        var lines = result.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        var cause = lines
-            .Reverse()
-            .TakeWhile(line =>
-                !line.Contains("[INFO]", StringComparison.Ordinal) && !line.Contains("[WARN]", StringComparison.Ordinal)
-            )
-            .Reverse();
         var text = values
             .Where(value => value.Length >= MinSecretLength)
-            .Aggregate(string.Join(' ', cause), (rest, value) => rest.Replace(value, "…", StringComparison.Ordinal));
+            .Aggregate(lego.ReadError(result), (rest, value) => rest.Replace(value, "…", StringComparison.Ordinal));
         return text.Length == 0 ? $"exit code {result.ExitCode}" : text[..Math.Min(text.Length, MaxErrorLength)];
     }
 }
