@@ -17,6 +17,7 @@
     - href: images.md
     - href: registry.md
     - href: standalone.md
+    - href: scheduling.md
     - href: autoscaling.md
     - href: restarts-and-schedules.md
 - name: Networking

@@ -38,6 +38,7 @@ namespace Gantry.Wire;
 [JsonSerializable(typeof(BlobSyncPlan))]
 [JsonSerializable(typeof(ManagerPing))]
 [JsonSerializable(typeof(ManagerPingResponse))]
+[JsonSerializable(typeof(RoundRobinCursor))]
 [JsonSerializable(typeof(Stack))]
 [JsonSerializable(typeof(StackRevision))]
 [JsonSerializable(typeof(StackSpec))]

@@ -117,9 +117,6 @@ public sealed record Service(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public IReadOnlyList<string>? PinningPaths { get; init; }
 
-    /// <summary>Round robin continues with the node after this name.</summary>
-    public string? RoundRobinCursor { get; init; }
-
     /// <summary>
     /// Node ports that Gantry chose for published ports without a number, by <see cref="GetPortKey"/>.
     /// </summary>

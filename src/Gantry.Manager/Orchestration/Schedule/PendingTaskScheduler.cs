@@ -4,6 +4,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
+using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Orchestration.Schedule;
@@ -23,6 +24,7 @@ internal sealed class PendingTaskScheduler
     private readonly AffinityIndex _affinities;
     private readonly HashSet<ServiceId> _seen = [];
     private TaskPlacer? _placer;
+    private string? _cursor;
 
     private PendingTaskScheduler(Transaction tx, DateTimeOffset now, Action<ServiceId, DateTimeOffset> schedule)
     {
@@ -30,6 +32,7 @@ internal sealed class PendingTaskScheduler
         _now = now;
         _schedule = schedule;
         _state = tx.State;
+        _cursor = FindCursor(_state);
         _affinities = new AffinityIndex(_state, now);
         _assigned = new ObservedTaskStatus(TaskState.Assigned, now, "Waiting for the worker.");
     }
@@ -174,6 +177,9 @@ internal sealed class PendingTaskScheduler
     private static SchedulingStrategy GetStrategy(Snapshot state, Service service) =>
         service.Spec.Placement.Strategy ?? state.Settings.Scheduling;
 
+    private static string? FindCursor(Snapshot state) =>
+        state.FindByName<RoundRobinCursor>(RoundRobinCursor.Name)?.Node;
+
     private static PlacementRequest CreateRequest(
         Snapshot state,
         Service service,
@@ -211,6 +217,7 @@ internal sealed class PendingTaskScheduler
         {
             Neighbours = affinities.ResolveAffinities(service),
             NodesWithImage = withImage,
+            RoundRobinCursor = FindCursor(state),
         };
     }
 
@@ -263,7 +270,7 @@ internal sealed class PendingTaskScheduler
             for (var placed = 0; placed < alike.Count && !_tx.IsFull; )
             {
                 var fitting = alike.GetRange(placed, isOneByOne ? 1 : Math.Min(_tx.Room, alike.Count - placed));
-                service = PlaceTasks(service, revision.Container, tasks, fitting);
+                PlaceTasks(service, revision.Container, tasks, fitting);
                 placed += fitting.Count;
             }
         }
@@ -302,8 +309,7 @@ internal sealed class PendingTaskScheduler
 
     /// <param name="tasks">All tasks of the service.</param>
     /// <param name="waiting">The tasks to place: no more than fit into the transaction.</param>
-    /// <returns>The service as stored afterwards.</returns>
-    private Service PlaceTasks(
+    private void PlaceTasks(
         Service service,
         ContainerSpec container,
         List<ServiceTask> tasks,
@@ -311,7 +317,10 @@ internal sealed class PendingTaskScheduler
     )
     {
         _placer ??= new TaskPlacer(SchedulerNodeBuilder.Build(_state));
-        var request = CreateRequest(_state, service, container, tasks, waiting, _affinities, _now);
+        var request = CreateRequest(_state, service, container, tasks, waiting, _affinities, _now) with
+        {
+            RoundRobinCursor = _cursor,
+        };
 
         // A service follows one with the same host folder or tmpfs volume, which may have been placed in this round.
         var state =
@@ -327,11 +336,10 @@ internal sealed class PendingTaskScheduler
             result = _placer.Place(request);
         for (var i = 0; i < waiting.Count; i++)
             Record(waiting[i], result.Decisions[i]);
-        if (result.RoundRobinCursor == service.RoundRobinCursor)
-            return service;
-        service = service with { RoundRobinCursor = result.RoundRobinCursor };
-        _tx.Put(service);
-        return service;
+        if (result.RoundRobinCursor is not { } cursor || cursor == _cursor)
+            return;
+        _cursor = cursor;
+        _tx.Put(new RoundRobinCursor(cursor));
     }
 
     private void Record(ServiceTask task, PlacementDecision decision)

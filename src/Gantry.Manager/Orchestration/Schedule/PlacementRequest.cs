@@ -89,7 +89,6 @@ internal sealed record PlacementRequest(
             HostPorts = container.HostPorts,
             Engine = EngineRequirement.FindAll(container).MaxBy(requirement => requirement.Since),
             Counted = DiscreteResource.FromSpec(spec, container),
-            RoundRobinCursor = service.RoundRobinCursor,
         };
     }
 

@@ -231,6 +231,7 @@ internal static class ObjectTypeRegistry
         DescribeNamed<ImageCheck>(40, "image check", ApiJsonContext.Default, check => check.Service),
         DescribeNamed<DnsProvider>(41, "DNS provider", ApiJsonContext.Default, provider => provider.Domain),
         DescribeNamed<StoredFileAnswers>(42, "file answers", ApiJsonContext.Default, answers => answers.Stack),
+        DescribeNamed<RoundRobinCursor>(43, "round robin cursor", ModelJsonContext.Default, _ => RoundRobinCursor.Name),
     ];
 
     private static readonly ObjectTypeDescriptor?[] ByKind =
