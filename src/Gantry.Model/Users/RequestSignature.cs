@@ -26,6 +26,9 @@ public sealed record RequestSignature(CredentialId Key, long Time, string Nonce,
 
     private const int NonceBytes = 12;
 
+    /// <summary>How far <see cref="Time"/> may be from the server's clock.</summary>
+    public static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(5);
+
     /// <param name="path">The path and query, exactly as sent.</param>
     public static RequestSignature Sign(
         EncodedCredential key,
@@ -51,6 +54,8 @@ public sealed record RequestSignature(CredentialId Key, long Time, string Nonce,
             Encoding.ASCII.GetBytes(Compute(secret, method, path)),
             Encoding.ASCII.GetBytes(Signature)
         );
+
+    public bool IsTimely(DateTimeOffset now) => Math.Abs(Time - now.ToUnixTimeSeconds()) <= MaxClockSkew.TotalSeconds;
 
     public static string ComputeHash(ReadOnlySpan<byte> body) => Convert.ToHexStringLower(SHA256.HashData(body));
 

@@ -24,9 +24,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
     private static readonly TimeSpan LastUsedPrecision = TimeSpan.FromMinutes(5);
 
     /// <summary>The maximum difference between the clocks of the signer and this server.</summary>
-    private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(5);
-
-    private readonly RequestReplayGuard _replayGuard = new(2 * MaxClockSkew);
+    private readonly RequestReplayGuard _replayGuard = new(2 * RequestSignature.MaxClockSkew);
 
     // The nonces that earlier leaders saw are gone, so every signature that they could have accepted is refused.
     private readonly Dictionary<CredentialId, long> _earliestSignatures = store
@@ -59,7 +57,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
         if (
             store.Current.Find(signature.Key) is not { Kind: CredentialKind.AccessKey, IsPollOnly: false } credential
             || signature.Time < GetEarliestSignatureTime(signature.Key)
-            || (now - DateTimeOffset.FromUnixTimeSeconds(signature.Time)).Duration() > MaxClockSkew
+            || !signature.IsTimely(now)
         )
             return null;
         return

@@ -154,6 +154,15 @@ internal sealed class RouteAccessCheck(
             );
         }
 
+        if (
+            $"{http.Request.Headers.Authorization}".StartsWith(
+                RequestSignature.Scheme,
+                StringComparison.OrdinalIgnoreCase
+            )
+        )
+            return ApiProblemFactory.CreateUnauthorized(
+                $"The signature was refused. {DescribeRefusal(http.Features.Get<RequestSignature>())}"
+            );
         if (credentials.FirstUserCode is not null)
             http.Response.Headers[LoginRequest.FirstUserHeader] = "required";
         return ApiProblemFactory.CreateUnauthorized(
@@ -161,6 +170,18 @@ internal sealed class RouteAccessCheck(
                 ? "Only nodes can use this path. Connect with the certificate that the node received when it joined."
                 : "Authentication required: send a valid token as 'Authorization: Bearer TOKEN'."
         );
+    }
+
+    // A stranger must not learn which keys exist, so the causes that depend on the key share one message.
+    private string DescribeRefusal(RequestSignature? signature)
+    {
+        if (signature is null)
+            return $"The header must have the form '{RequestSignature.Scheme} key=ID,time=TIME,nonce=NONCE,body=HASH,signature=SIGNATURE'.";
+        var now = time.GetUtcNow();
+        var clock = $"The server's time is {now.ToUnixTimeSeconds()} ({now:u}).";
+        return signature.IsTimely(now)
+            ? $"It does not match the request and the secret of access key {signature.Key}, its nonce was used before, or that key is not valid. {clock}"
+            : $"Its time, {signature.Time}, may differ from the server's by {RequestSignature.MaxClockSkew.TotalSeconds} s at most. {clock} Correct the clock, and sign the request again.";
     }
 
     private static bool IsMutating(HttpContext http, RouteMetadata metadata) =>

@@ -552,6 +552,27 @@ public sealed class UserTests
     }
 
     [Theory]
+    [InlineData("time=TIME,nonce=1,body=0,signature=0", "does not match")]
+    [InlineData("time=1,nonce=1,body=0,signature=0", "300 s")]
+    [InlineData("time=1800000000000000,nonce=1,body=0,signature=0", "300 s")]
+    [InlineData("signature=0", "must have the form")]
+    public async Task A_refused_signature_says_why(string fields, string reason)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        fields = fields.Replace(
+            "TIME",
+            $"{TimeProvider.System.GetUtcNow().ToUnixTimeSeconds()}",
+            StringComparison.Ordinal
+        );
+        var header = $"{RequestSignature.Scheme} key={rig.Store.Current.Settings.ClusterId},{fields}";
+
+        using var response = await rig.SendAsync(StackApi.List, ("Authorization", header));
+
+        Assert.Equal(HttpStatusCode.Unauthorized, response.StatusCode);
+        Assert.Matches($"The signature was refused.*{reason}", await response.Content.ReadAsStringAsync(Ct));
+    }
+
+    [Theory]
     [InlineData(0)]
     [InlineData(4)]
     public async Task A_new_leader_refuses_a_replay_and_the_command_line_signs_again(int minutesAhead)
