@@ -18,6 +18,7 @@ public sealed record Condition(string Kind, string Subject, string Type, string 
     public const string OfStack = "stack";
     public const string OfService = "service";
     public const string OfVolume = "volume";
+    public const string OfResource = "resource";
     public const string OfCertificate = "certificate";
     public const string OfToken = "token";
 

@@ -34,6 +34,7 @@ public static class ConditionType
     public const string ReleaseFailed = "release_failed";
     public const string ReplicasNotSpread = "replicas_not_spread";
     public const string RequestsFailing = "requests_failing";
+    public const string ResourceDrifted = "resource_drifted";
     public const string RestorePending = "restore_pending";
     public const string SecretsLocked = "secrets_locked";
     public const string ServiceDegraded = "service_degraded";

@@ -60,6 +60,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.NodeFlapping] = "Node {0} keeps losing its connection",
         [ConditionType.ReplicasNotSpread] = "All replicas of {0} run on one node",
         [ConditionType.ReconcileFailed] = "Stack {0} cannot be managed",
+        [ConditionType.ResourceDrifted] = "{0} has drifted",
         [ConditionType.RestorePending] = "A restore waits for its confirmation",
         [ConditionType.SecretsLocked] = "The secrets are locked",
         [ConditionType.SourcePaused] = "The deploys of {0} from git are paused",

@@ -23,6 +23,7 @@ internal static class ClusterConditions
                 .Nodes.OrderBy(node => node.Name, StringComparer.Ordinal)
                 .SelectMany(node => NodeConditions.Derive(state, node)),
             .. DeriveForStacks(state),
+            .. ResourceConditions.Derive(state),
             .. state.Volumes.SelectMany(volume => VolumeConditions.Derive(state, volume)),
             .. state
                 .Services.OrderBy(service => service.FullName, StringComparer.Ordinal)

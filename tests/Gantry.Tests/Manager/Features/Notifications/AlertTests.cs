@@ -11,6 +11,7 @@ using Gantry.Model.Ingress;
 using Gantry.Model.Jobs;
 using Gantry.Model.Nodes;
 using Gantry.Model.Notifications;
+using Gantry.Model.Provisioning;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Tests.Manager.Transport;
@@ -190,6 +191,23 @@ public sealed class AlertTests : IAsyncLifetime
 
         Assert.Equal(["certificate_failed auto:shop.test"], Advance(AlertDetector.Grace));
         Assert.StartsWith("NXDOMAIN.", Assert.Single(GetQueue("shop")).Alert.Reason, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(ResourceKind.Volume, "volume/edge")]
+    [InlineData(ResourceKind.Swarm, "swarm/edge")]
+    [InlineData(ResourceKind.K3s, "k3s/edge")]
+    public void A_resource_that_has_drifted_is_reported(ResourceKind kind, string subject)
+    {
+        var member = new ResourceMember(_tx.State.Nodes.First().Id, "n1", "10.128.0.1", IsServer: true)
+        {
+            Drift = "It is gone.",
+        };
+        _tx.Put(new ProvisionedResource(kind, "edge", "1", new ResourceSpec(["n1"]), [member], _now));
+
+        Advance(TimeSpan.Zero);
+
+        Assert.Equal([$"resource_drifted {subject}"], Advance(AlertDetector.Grace));
     }
 
     [Fact]
