@@ -88,9 +88,7 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
         http.Response.StatusCode switch
         {
             404 => ApiProblemFactory
-                .CreateNotFound(
-                    $"{http.Request.Path} not found. All paths are in /openapi/v1.json on the telemetry address (port 4002)."
-                )
+                .CreateNotFound($"{http.Request.Path} not found. All paths are in /openapi/v1.json.")
                 .Problem,
             405 => ApiProblemFactory
                 .CreateMethodNotAllowed(

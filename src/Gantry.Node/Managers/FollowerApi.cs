@@ -63,7 +63,7 @@ internal sealed class FollowerApi : IAsyncDisposable
         {
             ReadEtcdMetrics = ReadEtcdMetricsAsync,
         };
-        Telemetry = new RequestPipeline(node.Logs, _ => { }, app => app.MapProcessTelemetry(status, host.Telemetry));
+        Telemetry = new RequestPipeline(node.Logs, _ => { }, app => app.MapTelemetry(status, host.Telemetry));
     }
 
     public RequestPipeline Telemetry { get; }

@@ -15,7 +15,6 @@ using Gantry.Manager.Leadership;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
 using Gantry.Manager.Transport;
-using Gantry.Manager.Transport.OpenApi;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Nodes.Components;
@@ -119,12 +118,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
             MapControlApi
         );
         _nodes = GetService<NodeAuthenticator>();
-        Telemetry = new RequestPipeline(
-            node.Logs,
-            _ => { },
-            app =>
-                app.MapTelemetry(status, host.Telemetry, ct => OpenApiDocumentBuilder.WriteAsync(_control.Services, ct))
-        );
+        Telemetry = new RequestPipeline(node.Logs, _ => { }, app => app.MapTelemetry(status, host.Telemetry));
     }
 
     public StateStore Store { get; }

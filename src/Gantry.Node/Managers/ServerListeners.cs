@@ -4,6 +4,7 @@ using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Hosting;
 using Gantry.Manager.Transport.Grpc;
+using Gantry.Manager.Transport.OpenApi;
 using Gantry.Nodes.Components;
 using Gantry.Nodes.Http;
 using Gantry.Nodes.Platform;
@@ -11,6 +12,7 @@ using Gantry.Nodes.Replication;
 using Gantry.Nodes.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -86,6 +88,12 @@ internal sealed class ServerListeners : IAsyncDisposable
         // name.
         if (IPAddress.IsLoopback(settings.TelemetryListen.Address))
             _telemetry.Use(next => http => hosts.InvokeAsync(http, next));
+        _telemetry.Use(next =>
+            http => ApiExplorer.IsForDocument(http.Request) ? router.ServeControlAsync(http) : next(http)
+        );
+        _telemetry.Use(next =>
+            http => ApiExplorer.IsForPage(http.Request) ? RedirectToExplorerAsync(http) : next(http)
+        );
         _telemetry.Run(router.ServeTelemetryAsync);
     }
 
@@ -114,6 +122,16 @@ internal sealed class ServerListeners : IAsyncDisposable
         await _telemetry.DisposeAsync();
         if (_grpc.IsValueCreated)
             await _grpc.Value.DisposeAsync();
+    }
+
+    // A browser that came through loopback may not reach the advertised address, for example that of a container.
+    private Task RedirectToExplorerAsync(HttpContext http)
+    {
+        var target = new UriBuilder(_settings.ManagerAddress) { Path = $"{ApiExplorer.PagePath}/" };
+        if (http.Request.Host.Host is "localhost" or "127.0.0.1" && GetHostIp(_settings.ApiListen) is null)
+            target.Host = http.Request.Host.Host;
+        http.Response.Redirect(target.Uri.AbsoluteUri);
+        return Task.CompletedTask;
     }
 
     private async Task StopOnceAsync()

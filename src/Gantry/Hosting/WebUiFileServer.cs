@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Security.Cryptography;
 using Gantry.Manager.Features.RegistryApi;
+using Gantry.Manager.Transport.OpenApi;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Hosting;
@@ -40,12 +41,7 @@ internal static class WebUiFileServer
     public static Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
         var path = http.Request.Path.Value ?? "/";
-        if (
-            http.Connection.LocalIpAddress is null
-            || http.Request.Method != HttpMethods.Get
-            || http.Request.Path.StartsWithSegments("/v1")
-            || http.Request.Path.StartsWithSegments(DistributionRoutes.Root)
-        )
+        if (http.Connection.LocalIpAddress is null || http.Request.Method != HttpMethods.Get || IsForApi(http.Request))
             return next(http);
         if (path != $"/{Index}" && Open(path[1..]) is { } file)
             return SendAsync(http, path, file);
@@ -56,6 +52,12 @@ internal static class WebUiFileServer
             || $"{http.Request.Headers.Accept}".Contains("text/html", StringComparison.Ordinal);
         return isPage && Open(Index) is { } index ? SendPageAsync(http, index) : next(http);
     }
+
+    private static bool IsForApi(HttpRequest request) =>
+        request.Path.StartsWithSegments("/v1")
+        || request.Path.StartsWithSegments(DistributionRoutes.Root)
+        || ApiExplorer.IsForDocument(request)
+        || ApiExplorer.IsForPage(request);
 
     private static Stream? Open(string name) =>
         typeof(WebUiFileServer).Assembly.GetManifestResourceStream($"{Prefix}{name}{CompressedSuffix}");

@@ -73,6 +73,35 @@ public sealed class AcrossLeadersTests
     }
 
     [Fact]
+    public async Task The_telemetry_port_of_a_follower_leads_to_Swagger_UI_which_sends_a_request()
+    {
+        await using var cluster = await ManagerCluster.CreateInLabAsync(size: 2, Ct);
+        var (m1, m2) = (cluster.Nodes[0], cluster.Nodes[1]);
+        cluster.TolerateLoad();
+        await cluster.StartAsync();
+        await cluster.RunAsync(m1, "gantry node promote m2; gantry user create ana --role admin --no-password");
+        var token = await cluster.RunAsync(m1, "gantry token create browser --user ana");
+        await using var browser = await PageBrowser.StartAsync(m2.Machine.Network, Ct);
+        var page = browser.Page;
+
+        await browser.GotoAsync($"{m2.Telemetry}swagger/index.html");
+        await page.Locator(".auth-wrapper .authorize").ClickAsync();
+        await page.Locator(".modal-ux input").FillAsync(token);
+        await page.Locator(".modal-ux button.authorize").ClickAsync();
+        await page.Locator(".modal-ux button.btn-done").ClickAsync();
+        await page.Locator(".opblock-get .opblock-summary-control").First.ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Try it out" }).ClickAsync();
+        var response = await page.RunAndWaitForResponseAsync(
+            () => page.Locator("button.execute").ClickAsync(),
+            response => response.Url.StartsWith($"{m2.Address}/v1/", StringComparison.Ordinal)
+        );
+
+        Assert.Equal(200, response.Status);
+        Assert.Empty(browser.Errors);
+        await m2.Machine.Network.RunAsync(Ct, "curl", "-sfI", "--noproxy", "*", $"{m2.Telemetry}openapi/v1.json");
+    }
+
+    [Fact]
     public async Task An_upgrade_of_three_managers_takes_the_leader_last_and_disturbs_no_container_request_or_schedule()
     {
         await using var cluster = await ManagerCluster.CreateInLabAsync(size: 3, Ct);

@@ -1,7 +1,9 @@
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Gantry.ClusterTests.Testing;
+using Gantry.Model.Certificates;
 
 namespace Gantry.ClusterTests.Operations;
 
@@ -9,10 +11,7 @@ namespace Gantry.ClusterTests.Operations;
 [Trait(Area.Name, Area.Clients)]
 public sealed partial class TelemetryPortTests(SharedServer shared) : IClassFixture<SharedServer>, IDisposable
 {
-    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false })
-    {
-        BaseAddress = shared.Process.Telemetry,
-    };
+    private readonly HttpClient _http = new(CreateHandler(shared.Process)) { BaseAddress = shared.Process.Telemetry };
 
     private ServerProcess Server => shared.Process;
 
@@ -49,7 +48,7 @@ public sealed partial class TelemetryPortTests(SharedServer shared) : IClassFixt
     }
 
     [Fact]
-    public async Task The_API_page_is_served_entirely_from_the_binary()
+    public async Task The_API_page_is_served_over_HTTPS_and_entirely_from_the_binary()
     {
         var page = await _http.GetAsync("/swagger", Ct);
         var html = await page.Content.ReadAsStringAsync(Ct);
@@ -83,9 +82,21 @@ public sealed partial class TelemetryPortTests(SharedServer shared) : IClassFixt
 
     public void Dispose() => _http.Dispose();
 
+    private static SocketsHttpHandler CreateHandler(ServerProcess server)
+    {
+        var authority = X509Certificate2.CreateFromPem(
+            File.ReadAllText(Path.Combine(server.DataDirectory, "keys", "ca.pem"))
+        );
+        return new SocketsHttpHandler
+        {
+            UseProxy = false,
+            SslOptions = { CertificateChainPolicy = ClusterCertificateValidator.CreatePolicy([authority]) },
+        };
+    }
+
     private async Task<string> OwnTextAsync(Uri address)
     {
-        Assert.Equal(Server.Telemetry.Authority, address.Authority);
+        Assert.Equal(Server.Https, new Uri(address, "/"));
         using var response = await _http.GetAsync(address, Ct);
         Assert.True(
             response.StatusCode == HttpStatusCode.OK,

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Transport;
-using Gantry.Manager.Transport.OpenApi;
 using Gantry.Model.Api;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -14,24 +13,7 @@ namespace Gantry.Manager.Features.Telemetry;
 /// <summary>Serves the telemetry port. Anybody who can reach it may read it, so it exposes nothing secret.</summary>
 internal static class TelemetryRoutes
 {
-    /// <param name="openApi">The control API's document as JSON.</param>
     public static void MapTelemetry(
-        this WebApplication app,
-        ServerRuntimeStatus runtimeStatus,
-        TelemetryExporter exporter,
-        Func<CancellationToken, Task<byte[]>> openApi
-    )
-    {
-        app.MapProcessTelemetry(runtimeStatus, exporter);
-        Get(app, "/openapi/v1.json", "The control API's OpenAPI document.", async http =>
-            await WriteBytesAsync(http, "application/json", await openApi(http.RequestAborted))
-        );
-        Get(app, "/swagger/{file?}", "Swagger UI.", ServeSwaggerAsync);
-        RouteMetadata.RequireOnAllRoutes(app);
-    }
-
-    /// <summary>Maps the routes that need no store. A follower serves only these.</summary>
-    public static void MapProcessTelemetry(
         this WebApplication app,
         ServerRuntimeStatus runtimeStatus,
         TelemetryExporter exporter
@@ -56,6 +38,7 @@ internal static class TelemetryRoutes
                 await runtimeStatus.ReadEtcdMetrics(http.RequestAborted)
             )
         );
+        RouteMetadata.RequireOnAllRoutes(app);
     }
 
     private static void Get(WebApplication app, string pattern, string summary, RequestDelegate handler) =>
@@ -72,15 +55,6 @@ internal static class TelemetryRoutes
             "application/json",
             JsonSerializer.SerializeToUtf8Bytes(item, ApiJsonContext.Default.ReadinessResponse)
         );
-    }
-
-    private static Task ServeSwaggerAsync(HttpContext http)
-    {
-        // A route matches with and without a trailing slash, but the page uses relative links to its files.
-        if (http.Request.Path != "/swagger")
-            return SwaggerUiFileServer.SendAsync(http, http.GetRouteText("file"));
-        http.Response.Redirect("/swagger/");
-        return Task.CompletedTask;
     }
 
     private static Task WriteTextAsync(HttpContext http, string type, string text) =>

@@ -61,7 +61,7 @@ internal static class OpenApiDocumentBuilder
                             "Errors are application/problem+json with a stable code; docs/problem-codes.md explains each code.",
                     };
 
-                    // The document is served on a different port than the API: the URL in it would be wrong.
+                    // The document is served at several addresses. Without a server, Swagger UI calls the one of its page.
                     document.Servers?.Clear();
                     document.AddComponent<IOpenApiSecurityScheme>(
                         TokenScheme,

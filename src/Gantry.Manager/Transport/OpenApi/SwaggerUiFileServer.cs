@@ -31,7 +31,7 @@ internal static class SwaggerUiFileServer
             http.Response.ContentType = type;
             http.Response.ContentLength = content.CanSeek ? content.Length : null;
             http.Response.Headers["Content-Security-Policy"] =
-                "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:";
+                "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; frame-ancestors 'none'";
             if (!HttpMethods.IsHead(http.Request.Method))
                 await content.CopyToAsync(http.Response.Body, http.RequestAborted);
         }

@@ -1,2 +1,2 @@
-// The API answers on another port: the document is here to be read, not tried out.
-SwaggerUIBundle({ url: "/openapi/v1.json", dom_id: "#swagger-ui", deepLinking: true, supportedSubmitMethods: [], validatorUrl: null });
+// Without validatorUrl: null, the page would send the address of the document to swagger.io.
+SwaggerUIBundle({ url: "/openapi/v1.json", dom_id: "#swagger-ui", deepLinking: true, validatorUrl: null });

@@ -4,7 +4,6 @@ using System.Text.RegularExpressions;
 using Gantry.Client.Routes;
 using Gantry.Manager.Features.Telemetry;
 using Gantry.Manager.Transport;
-using Gantry.Manager.Transport.OpenApi;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Tests.Manager.Transport;
@@ -42,9 +41,7 @@ public sealed partial class TelemetryTests : IAsyncLifetime
             () => null,
             _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>(_checks)
         );
-        _app.MapTelemetry(runtimeStatus, _rig.App.Services.GetRequiredService<TelemetryExporter>(), ct =>
-            OpenApiDocumentBuilder.WriteAsync(_rig.App.Services, ct)
-        );
+        _app.MapTelemetry(runtimeStatus, _rig.App.Services.GetRequiredService<TelemetryExporter>());
         _rig.StartLoop(ActivatorUtilities.CreateInstance<TelemetryLoop>(_rig.App.Services));
         await _app.StartAsync(Ct);
         _http = new HttpClient { BaseAddress = new Uri(_app.Urls.Single()) };
@@ -213,7 +210,7 @@ public sealed partial class TelemetryTests : IAsyncLifetime
     [Fact]
     public async Task The_OpenAPI_document_names_every_route_of_the_control_API()
     {
-        using var document = JsonDocument.Parse(await _http.GetStringAsync("/openapi/v1.json", Ct));
+        using var document = JsonDocument.Parse(await _rig.Http.GetStringAsync("/openapi/v1.json", Ct));
 
         var described = document
             .RootElement.GetProperty("paths")
@@ -236,28 +233,11 @@ public sealed partial class TelemetryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Swagger_UI_is_served_entirely_by_the_server()
+    public async Task Swagger_UI_is_not_served_without_TLS()
     {
-        using var response = await _http.GetAsync("/swagger", Ct);
-        var page = await response.Content.ReadAsStringAsync(Ct);
+        using var response = await _rig.Http.GetAsync("/swagger/", Ct);
 
-        Assert.Equal("/swagger/", response.RequestMessage?.RequestUri?.AbsolutePath);
-        Assert.Equal("text/html", response.Content.Headers.ContentType?.MediaType);
-        var files = Reference().Matches(page).Select(m => m.Groups[1].Value).ToList();
-        Assert.Equal(3, files.Count);
-        foreach (var file in files)
-        {
-            using var part = await _http.GetAsync($"/swagger/{file}", Ct);
-            Assert.Equal(HttpStatusCode.OK, part.StatusCode);
-            Assert.Equal(
-                file.EndsWith(".css", StringComparison.Ordinal) ? "text/css" : "text/javascript",
-                part.Content.Headers.ContentType?.MediaType
-            );
-            Assert.True((await part.Content.ReadAsByteArrayAsync(Ct)).Length > 100);
-        }
-
-        using var missing = await _http.GetAsync("/swagger/passwd", Ct);
-        Assert.Equal(HttpStatusCode.NotFound, missing.StatusCode);
+        Assert.Equal(HttpStatusCode.NotFound, response.StatusCode);
     }
 
     private async Task<string> ScrapeUntilAsync(Func<string, bool> isSo)
@@ -274,7 +254,4 @@ public sealed partial class TelemetryTests : IAsyncLifetime
 
     [GeneratedRegex("""^[a-z_][a-z0-9_]*\{([a-z]+="[^"]*",?)*\} [0-9.Ee+-]+$""")]
     private static partial Regex MetricLine();
-
-    [GeneratedRegex("""(?:src|href)="([^"]+)""")]
-    private static partial Regex Reference();
 }
