@@ -24,6 +24,7 @@ public static class ConditionReason
     public const string PassphraseNeeded = nameof(PassphraseNeeded);
     public const string Paused = nameof(Paused);
     public const string PortInUse = nameof(PortInUse);
+    public const string Restarted = nameof(Restarted);
     public const string Restored = nameof(Restored);
     public const string RolledBack = nameof(RolledBack);
     public const string RulesFailed = nameof(RulesFailed);

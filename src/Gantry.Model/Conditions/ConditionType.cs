@@ -29,6 +29,7 @@ public static class ConditionType
     public const string NodeCloned = "node_cloned";
     public const string NodeDown = "node_down";
     public const string NodeFlapping = "node_flapping";
+    public const string OptionsDiffer = "options_differ";
     public const string QuorumLost = "quorum_lost";
     public const string ReconcileFailed = "reconcile_failed";
     public const string ReleaseFailed = "release_failed";

@@ -4,7 +4,7 @@ namespace Gantry.Model.Managers;
 /// <param name="Authority">Certificate and private key of the CA for etcd, PEM. Workers have no certificate from it.</param>
 /// <param name="Key">Encrypts the <see cref="SharedKeyFiles"/>.</param>
 /// <param name="ElectionTimeout">How long a leader may be silent. All other timeouts of a failover derive from it.</param>
-/// <param name="Acme">The settings of the first manager, for managers that were started without any.</param>
+/// <param name="Acme">The settings of the first manager, for a cluster whose key folder has no shared options yet.</param>
 public sealed record ManagerGroup(string Authority, byte[] Key, TimeSpan ElectionTimeout, InheritedAcmeSettings Acme)
 {
     /// <summary>Whether the managers share an etcd that the user runs, instead of running its members.</summary>

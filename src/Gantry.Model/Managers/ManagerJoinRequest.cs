@@ -8,4 +8,8 @@ public sealed record ManagerJoinRequest(
     string? Problem = null,
     bool HasNoWorker = false,
     bool HasExternalEtcd = false
-);
+)
+{
+    /// <inheritdoc cref="ManagerPing.Options"/>
+    public IReadOnlyDictionary<string, string>? Options { get; init; }
+}

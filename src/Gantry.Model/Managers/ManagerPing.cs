@@ -14,4 +14,9 @@ public sealed record ManagerPing(string MemberId, string Version, EtcdMemberStat
 
     /// <summary>How full the disk of the manager's data directory is, from 0 to 1. Null if that is unknown.</summary>
     public double? DiskShare { get; init; }
+
+    /// <summary>
+    /// A hash for each <see cref="SharedOption"/> that the sender was started with. Null from an older version.
+    /// </summary>
+    public IReadOnlyDictionary<string, string>? Options { get; init; }
 }

@@ -3,7 +3,6 @@ using Gantry.Host.Restic;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Images;
-using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.Features.Managers;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.SingleSignOn;
@@ -57,6 +56,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
         Cipher = host.OpenCipher(store.Current, local.IsReadOnly);
         Token = AdminToken.Open(host.Keys, node.Settings.Administrator.Token);
         Store = store;
+        var shared = OpenSharedOptions(host.Keys, id);
         var status = new ServerRuntimeStatus(
             node.Version,
             node.Settings.Etcd is null && local.Group is null ? "sqlite" : "etcd",
@@ -88,7 +88,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
             ListManagers = ListManagers,
             Time = node.Time,
             Ids = node.Platform.Ids,
-            Acme = SelectAcme(),
+            Acme = shared.Acme?.Value ?? node.Settings.Acme,
             ReservedPorts = host.Listeners.GetReservedPorts(_feature.IsReplicated),
         };
         _control = new RequestPipeline(
@@ -105,6 +105,8 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
                             FindStoreProblem = () =>
                                 ServerSelfChecks.FindStoreProblem(local.IsReadOnly ? null : store, node.DataDirectory),
                             FindLoopProblem = node.Worker.Failures.FindProblem,
+                            FindOtherOptions = (other, own) =>
+                                [.. shared.FindDifferences(other, own, host.Keys.HasPassphrase)],
                             HasExternalEtcd = node.Settings.Etcd is not null,
                             EtcdVersions = node.Settings.Etcd is { } etcd
                                 ? new EtcdVersionProbe(etcd, node.Time)
@@ -114,7 +116,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
                     .AddSingleton(host.Telemetry)
                     .AddSingleton(new RegistryAddresses(host.Listeners.GetApiAddresses(), ListManagers))
                     .AddManager(options)
-                    .AddIdentityProvider(node.Settings.Oidc),
+                    .AddIdentityProvider(shared.Oidc?.Value),
             MapControlApi
         );
         _nodes = GetService<NodeAuthenticator>();
@@ -207,10 +209,14 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
         return _control.InvokeAsync(http);
     }
 
-    private AcmeSettings SelectAcme() =>
-        _node.Settings.Acme == new AcmeSettings(AcmeSettings.LetsEncrypt) && _local.Group?.Acme is { } inherited
-            ? new AcmeSettings(new Uri(inherited.Directory), inherited.Email, inherited.Roots)
-            : _node.Settings.Acme;
+    // A single manager has nobody to share them with, unless it has inherited them.
+    private SharedOptions OpenSharedOptions(EncryptionKeyStore keys, NodeId id)
+    {
+        var shared = SharedOptions.Read(keys, _local.Group).WithOwn(_node.Settings, id);
+        if (!_local.IsReadOnly && (_local.Group is not null || SharedOptions.Exists(keys)))
+            shared.Save(keys);
+        return shared;
+    }
 
     private void MapControlApi(WebApplication app)
     {

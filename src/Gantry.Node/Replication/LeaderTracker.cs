@@ -38,6 +38,9 @@ internal sealed class LeaderTracker(
     /// <inheritdoc cref="ManagerPing.PeerUrl"/>
     public string? PeerUrl { get; init; }
 
+    /// <inheritdoc cref="ManagerPing.Options"/>
+    public IReadOnlyDictionary<string, string>? Options { get; init; }
+
     /// <inheritdoc cref="ManagerPing.DiskShare"/>
     public required Func<double?> GetDiskShare { get; init; }
 
@@ -160,6 +163,7 @@ internal sealed class LeaderTracker(
         {
             Address = ownAddress,
             PeerUrl = PeerUrl,
+            Options = Options,
             DiskShare = GetDiskShare(),
         };
         try

@@ -51,6 +51,7 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
             {
                 Version = node.Version,
                 PeerUrl = node.Settings.PeerUrl,
+                Options = SharedOptions.Describe(node.Settings),
                 GetDiskShare = node.GetDiskShare,
             };
             await RunMemberAsync(new ManagerReplica(etcd, tracker, keys, client), recovery, ct);

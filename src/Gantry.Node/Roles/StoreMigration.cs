@@ -200,6 +200,7 @@ internal sealed partial class StoreMigration(NodeContext node, ManagerHost host,
         );
         tx.Put(self);
 
+        SharedOptions.Read(host.Keys, group: null).WithOwn(node.Settings, id).Save(host.Keys);
         var keys = new KeyReplicator(node.ManagerFolder, group, host.Keys).Export();
         node.ManagerFolder.SaveKeys(keys);
         tx.Put(keys);

@@ -103,7 +103,10 @@ internal sealed partial class WorkerRole(NodeContext node, NodeRole joinAs)
             problem,
             !_settings.HasWorker,
             HasExternalEtcd: _settings.Etcd is not null
-        );
+        )
+        {
+            Options = SharedOptions.Describe(_settings),
+        };
         while (
             await leader.CallAsync<ManagerJoinRequest, ManagerJoinResponse>(
                 HttpMethod.Post,

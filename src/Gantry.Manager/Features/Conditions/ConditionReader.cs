@@ -31,6 +31,7 @@ internal sealed class ConditionReader(
                 EtcdVersionProblem = local.EtcdVersions?.Problem,
                 ClockLeadsSince = clock.LeadsSince,
                 FindUnhealthySince = managers.FindUnhealthySince,
+                FindOtherOptions = managers.FindOtherOptions,
                 FindDiskShare = managers.FindDiskShare,
             }
         );

@@ -1,4 +1,5 @@
 using Gantry.Manager.State.Etcd;
+using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 
 namespace Gantry.Manager.Features.Managers;
@@ -50,6 +51,10 @@ internal sealed record LocalManager
 
     /// <summary>Returns why this manager cannot get further managers; null if it can.</summary>
     public Func<string?> FindPromotionProblem { get; init; } = static () => null;
+
+    /// <summary>Returns each <see cref="SharedOption"/> that would change if the node with these options led.</summary>
+    public Func<NodeId, IReadOnlyDictionary<string, string>, List<string>> FindOtherOptions { get; init; } =
+        static (_, _) => [];
 
     /// <summary>Returns which loops of this process keep failing; null if none does.</summary>
     public Func<string?> FindLoopProblem { get; init; } = static () => null;

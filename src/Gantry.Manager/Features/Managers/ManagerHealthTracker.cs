@@ -69,6 +69,10 @@ internal sealed class ManagerHealthTracker(
     public double? FindDiskShare(NodeId node) =>
         node == server.NodeId() ? local.GetDiskShare() : FindPing(node)?.DiskShare;
 
+    /// <inheritdoc cref="LocalManager.FindOtherOptions"/>
+    public List<string> FindOtherOptions(NodeId node) =>
+        FindPing(node)?.Options is { } own ? local.FindOtherOptions(node, own) : [];
+
     /// <summary>Whether the disk of the manager's data directory has no blocks or inodes left.</summary>
     public bool IsDiskFull(NodeId node) => FindDiskShare(node) >= 1;
 

@@ -115,11 +115,23 @@ internal sealed class ManagerLinkRoutes(
         var problem =
             tx.State.GetMembers().IndexOf(member) >= ManagerMember.MaxCount
                 ? $"A cluster can have at most {ManagerMember.MaxCount} managers. Demote one first."
-                : FindEtcdMismatch(request) ?? request.Problem;
+                : FindEtcdMismatch(request) ?? FindOptionMismatch(member, request) ?? request.Problem;
         if (problem is not null)
             MembershipDecision.Fail(tx, member, problem, time.GetUtcNow());
         else
             tx.Put(member with { Address = request.Address, PeerUrl = request.PeerUrl });
+    }
+
+    private string? FindOptionMismatch(ManagerMember member, ManagerJoinRequest request)
+    {
+        if (request.Options is not { } own)
+            return null;
+
+        // A former manager that has set an option may return without it.
+        var others = local.FindOtherOptions(member.NodeId, own).FindAll(own.ContainsKey);
+        return others.Count == 0
+            ? null
+            : $"It was started with other {string.Join(" and ", others)} than the cluster uses, which would change at a failover. Restart it without them to inherit those of the cluster, or set them on the leader first.";
     }
 
     private string? FindEtcdMismatch(ManagerJoinRequest request) =>

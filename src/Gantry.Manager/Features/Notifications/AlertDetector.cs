@@ -58,6 +58,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.NodeCloned] = "Two machines claim to be node {0}",
         [ConditionType.NodeDown] = "Node {0} is down",
         [ConditionType.NodeFlapping] = "Node {0} keeps losing its connection",
+        [ConditionType.OptionsDiffer] = "Manager {0} has other options than the cluster",
         [ConditionType.ReplicasNotSpread] = "All replicas of {0} run on one node",
         [ConditionType.ReconcileFailed] = "Stack {0} cannot be managed",
         [ConditionType.ResourceDrifted] = "{0} has drifted",
@@ -203,7 +204,10 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
             { Reason: ConditionReason.Paused }
             or { Type: ConditionType.CertificateFailed, Reason: ConditionReason.NotRenewed }
             or {
-                Type: ConditionType.SourceUnreachable or ConditionType.CommitWaiting or ConditionType.BuildOutdated
+                Type: ConditionType.SourceUnreachable
+                    or ConditionType.CommitWaiting
+                    or ConditionType.BuildOutdated
+                    or ConditionType.OptionsDiffer
             } => LongGrace,
             { Kind: Condition.OfManager }
                 when state.FindNode(condition.Subject)

@@ -19,6 +19,7 @@ internal static class ClusterConditions
             .. DeriveForCluster(state, seen),
             .. seen.LeaderLostAt is null ? DeriveForManagers(state, seen) : [],
             .. DeriveForManagerDisks(state, seen),
+            .. DeriveForManagerOptions(state, seen),
             .. state
                 .Nodes.OrderBy(node => node.Name, StringComparer.Ordinal)
                 .SelectMany(node => NodeConditions.Derive(state, node)),
@@ -136,6 +137,22 @@ internal static class ClusterConditions
             "Free some space there. To see what the cluster keeps: gantry backup ls; gantry image ls"
         );
 
+    private static IEnumerable<Condition> DeriveForManagerOptions(Snapshot state, ManagerObservations seen)
+    {
+        foreach (var name in seen.Managers.Select(manager => manager.Node))
+        {
+            if (seen.FindOtherOptions(state.FindNode(name)!.Id) is [_, ..] others)
+                yield return new Condition(
+                    Condition.OfManager,
+                    name,
+                    ConditionType.OptionsDiffer,
+                    ConditionReason.Restarted,
+                    $"It was started with other {string.Join(" and ", others)} than the cluster uses. The cluster changes to them when this manager leads.",
+                    $"Restart it with the options of the cluster. Or, to apply its options now: gantry cluster transfer-leader {name}"
+                );
+        }
+    }
+
     private static IEnumerable<Condition> DeriveForStacks(Snapshot state) =>
         from stack in state.Stacks
         let failure = stack.Failure
@@ -180,6 +197,9 @@ internal sealed record ManagerObservations(
 
     /// <summary>Returns since when a manager is unhealthy; null if it is not.</summary>
     public Func<NodeId, DateTimeOffset?> FindUnhealthySince { get; init; } = _ => null;
+
+    /// <summary>Returns the options of the cluster that would change if a manager led.</summary>
+    public Func<NodeId, List<string>> FindOtherOptions { get; init; } = _ => [];
 
     /// <summary>Returns how full the disk of a manager's data directory is, from 0 to 1; null if that is unknown.</summary>
     public Func<NodeId, double?> FindDiskShare { get; init; } = _ => null;
