@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text;
 using Gantry.Model.Api;
 using Gantry.Model.Ingress;
@@ -12,7 +13,8 @@ internal static class CaddyfileWriter
 {
     private const char Indent = '\t';
 
-    public static string Write(IReadOnlyList<IngressRouteItem> routes)
+    /// <param name="resolver">The node's DNS server for host processes. Null: Caddy knows only the tasks that are ready now.</param>
+    public static string Write(IReadOnlyList<IngressRouteItem> routes, IPEndPoint? resolver = null)
     {
         var text = new StringBuilder();
         foreach (
@@ -35,7 +37,7 @@ internal static class CaddyfileWriter
             foreach (
                 var route in site.OrderByDescending(r => r.Route.Length).ThenBy(r => r.Route, StringComparer.Ordinal)
             )
-                AddRoute(text, route, route.Route[site.Key.Length..].TrimEnd('/'));
+                AddRoute(text, route, route.Route[site.Key.Length..].TrimEnd('/'), resolver);
             text.Append("}\n\n");
         }
 
@@ -48,7 +50,7 @@ internal static class CaddyfileWriter
             ? $"The Caddyfile answers 403 for {string.Join(", ", refused)}, because basic_auth, forward_auth, allow and deny are not exported. Send these requests to Gantry's ingress."
             : null;
 
-    private static void AddRoute(StringBuilder text, IngressRouteItem item, string path)
+    private static void AddRoute(StringBuilder text, IngressRouteItem item, string path, IPEndPoint? resolver)
     {
         var options = item.Options;
         text.Append(Indent).Append($"# {item.Service}\n");
@@ -58,7 +60,7 @@ internal static class CaddyfileWriter
                     $"@{ToMatcherName(path)} path {path} {path}{(options.Paths.Contains($"{path}*") ? "" : "/")}*\n"
                 );
         text.Append(Indent).Append(path.Length > 0 ? $"handle @{ToMatcherName(path)} {{\n" : "handle {\n");
-        foreach (var line in BuildDirectives(item, options, path))
+        foreach (var line in BuildDirectives(item, options, path).Concat(BuildHandler(item, options, resolver)))
             text.Append(Indent).Append(Indent).Append(line).Append('\n');
         text.Append(Indent).Append("}\n");
     }
@@ -93,10 +95,47 @@ internal static class CaddyfileWriter
             yield return value.Length > 0 ? $"header {name} {Quote(value)}" : $"header -{name}";
         if (options.StripsPrefix && path.Length > 0)
             yield return $"uri strip_prefix {path}";
-        yield return FormatHandler(item, options);
     }
 
-    private static string FormatHandler(IngressRouteItem item, IngressRoute options)
+    private static List<string> BuildHandler(IngressRouteItem item, IngressRoute options, IPEndPoint? resolver)
+    {
+        if (FormatFixedResponse(item, options) is { } response)
+            return [response];
+        var backends = string.Join(' ', item.Backends.Select(b => options.IsH2c ? $"h2c://{b}" : b));
+        return
+        [
+            $"reverse_proxy {backends} {{",
+            .. BuildProxyOptions(item, options, resolver).Select(line => Indent + line),
+            "}",
+        ];
+    }
+
+    private static IEnumerable<string> BuildProxyOptions(
+        IngressRouteItem item,
+        IngressRoute options,
+        IPEndPoint? resolver
+    )
+    {
+        // A release removes a task before Caddy has reloaded the file, and a retry keeps the list that it began with.
+        // So Caddy asks DNS for each attempt, and uses the listed tasks only if that fails.
+        if (resolver is not null && item.Stack is { } stack)
+        {
+            yield return $"dynamic a tasks.{item.Service[(stack.Length + 1)..]}.{stack}.gantry.internal {options.Port} {{";
+            yield return $"{Indent}resolvers {resolver}";
+            yield return $"{Indent}refresh 100ms";
+            yield return "}";
+        }
+
+        // Caddy always retries if it could not connect. Without a matcher, it also repeats a GET that has reached a task.
+        yield return "lb_try_duration 10s";
+        yield return "lb_retry_match {";
+        yield return $"{Indent}method NONE";
+        yield return "}";
+        foreach (var (name, value) in options.RequestHeaders)
+            yield return value.Length > 0 ? $"header_up {name} {Quote(value)}" : $"header_up -{name}";
+    }
+
+    private static string? FormatFixedResponse(IngressRouteItem item, IngressRoute options)
     {
         if (options.RestrictsAccess())
             return "respond 403";
@@ -104,15 +143,8 @@ internal static class CaddyfileWriter
             return $"respond {Quote(text)} 503";
         if (options.RedirectTo is { } to)
             return $"redir {to}{(new Uri(to).AbsolutePath == "/" && !to.EndsWith('/') ? "{uri}" : "")} {(options.IsPermanent ? 308 : 307)}";
-        return item.Backends.Count == 0
-            ? $"respond {Quote($"Service {item.Service} has no ready task.")} 503"
-            : $"reverse_proxy {string.Join(' ', item.Backends.Select(b => options.IsH2c ? $"h2c://{b}" : b))}{FormatRequestHeaders(options)}";
+        return item.Backends.Count == 0 ? $"respond {Quote($"Service {item.Service} has no ready task.")} 503" : null;
     }
-
-    private static string FormatRequestHeaders(IngressRoute options) =>
-        options.RequestHeaders.Count == 0
-            ? ""
-            : $" {{\n{string.Concat(options.RequestHeaders.Select(h => $"\t\t\theader_up {(h.Value.Length > 0 ? $"{h.Key} {Quote(h.Value)}" : $"-{h.Key}")}\n"))}\t\t}}";
 
     private static string ToMatcherName(string path) =>
         string.Concat(path.Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_'));

@@ -1,3 +1,4 @@
+using System.Net;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
@@ -14,6 +15,7 @@ namespace Gantry.Hosting;
 /// </summary>
 internal sealed partial class DiscoveryFileExporter(
     string directory,
+    IPEndPoint? resolver,
     ApiClient api,
     TimeProvider time,
     ILogger<DiscoveryFileExporter> log
@@ -52,7 +54,7 @@ internal sealed partial class DiscoveryFileExporter(
         var tasks = await api.CallAsync(TaskApi.List, ct);
         var routes = await api.CallAsync(IngressApi.ListRoutes, ct);
         await WriteAsync("hosts", string.Concat(tasks.Items.Where(task => task.InService).Select(FormatHost)), ct);
-        await WriteAsync("Caddyfile", CaddyfileWriter.Write(routes.Items), ct);
+        await WriteAsync("Caddyfile", CaddyfileWriter.Write(routes.Items, resolver), ct);
         var warning = CaddyfileWriter.DescribeRefusedRoutes(routes.Items);
         if (warning is not null && warning != _warning)
             LogRefusedRoutes(warning);

@@ -120,7 +120,11 @@ internal sealed partial class NodeProcess(ServerSettings settings, CliEnvironmen
         if (settings.ExportDirectory is not { } directory)
             return [];
         var api = new ApiClient(new([new ApiAddress.UnixSocketAddress(settings.SocketPath)]), _time);
-        return [new DiscoveryFileExporter(directory, api, _time, _logs.CreateLogger<DiscoveryFileExporter>())];
+        var resolver = settings.HasWorker ? settings.DnsListen : null;
+        return
+        [
+            new DiscoveryFileExporter(directory, resolver, api, _time, _logs.CreateLogger<DiscoveryFileExporter>()),
+        ];
     }
 
     public NodeUpgrader CreateUpgrader(Func<CancellationToken, Task<bool>> isHealthy) =>

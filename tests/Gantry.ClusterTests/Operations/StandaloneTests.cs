@@ -153,29 +153,40 @@ public sealed class StandaloneTests
     }
 
     [Fact]
-    public async Task Caddy_follows_the_exported_files_when_a_task_is_replaced()
+    public async Task Caddy_starts_as_documented_and_loses_no_request_when_a_task_is_replaced()
     {
         await using var cluster = await ManagerCluster.CreateInLabAsync(size: 1, Ct);
         var node = cluster.Nodes[0];
-        node.Options = [$"--export-dir={node.Folder}/export", "--ingress-listen=off", "--ingress-tls-listen=off"];
+        node.Options = [$"--export-dir={node.Folder}/export", "--dns-listen=127.0.0.1:5300"];
         await cluster.StartAsync();
         await cluster.RunAsync(
             node,
             "gantry service create --name web --init busybox:1.36 httpd -f -h /etc; gantry ingress create web.test --service web --port 80"
         );
         await WaitForHostAsync();
+        var enter = string.Join(' ', node.Machine.Network.Enter);
+        await cluster.RunAsync(node, $"gantry node update {node.Name} --label-add gantry.ingress=false");
+        await WaitForAnswerAsync(cluster, node, "web.test/hostname", "000");
 
-        // The lab stops the processes of its machines.
+        // The lab stops the processes of its machines. Without --watch, because a reload of Caddy can drop a connection.
         await cluster.RunAsync(
             node,
-            $"HOME=. XDG_CONFIG_HOME=. {string.Join(' ', node.Machine.Network.Enter)} caddy run --watch --adapter caddyfile --config export/Caddyfile >caddy.log 2>&1 &"
+            $"HOME=. XDG_CONFIG_HOME=. {enter} caddy run --config export/Caddyfile >caddy.log 2>&1 &"
         );
         await WaitForAnswerAsync(cluster, node, "web.test/hostname", "200");
 
-        await cluster.RunAsync(node, "gantry service update --force --update-order start-first web");
+        var statuses = cluster.RunAsync(
+            node,
+            $"until [ -e done ]; do {enter} curl -s -o /dev/null -w '%{{http_code}}\\n' --noproxy '*' --connect-to ::127.0.0.1: http://web.test/hostname || true; sleep 0.05; done"
+        );
+        for (var i = 0; i < 3; i++)
+        {
+            await cluster.RunAsync(node, "gantry service update --force --update-order start-first web");
+            await WaitForHostAsync();
+        }
 
-        await WaitForHostAsync();
-        await WaitForAnswerAsync(cluster, node, "web.test/hostname", "200");
+        await cluster.RunAsync(node, "touch done");
+        Assert.Equal(["200"], (await statuses).Split('\n').Distinct());
 
         async Task WaitForHostAsync()
         {
@@ -184,12 +195,19 @@ public sealed class StandaloneTests
                 .Observed.Addresses[0]
                 .Address;
             var file = Path.Combine(node.Folder, "export", "hosts");
+            var caddyfile = Path.Combine(node.Folder, "export", "Caddyfile");
             await cluster.WaitUntilAsync(
                 () =>
                     File.Exists(file)
                     && File.ReadLines(file).Skip(1).ToList() is [var line]
                     && line.StartsWith($"{address} 1.web.web.gantry.internal ", StringComparison.Ordinal),
                 $"the hosts file has only {address}"
+            );
+            await cluster.WaitUntilAsync(
+                () =>
+                    File.Exists(caddyfile)
+                    && File.ReadAllText(caddyfile).Contains($"reverse_proxy {address}:80 {{", StringComparison.Ordinal),
+                $"the Caddyfile has only {address}"
             );
         }
     }

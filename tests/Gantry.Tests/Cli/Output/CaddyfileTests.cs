@@ -35,7 +35,12 @@ public sealed class CaddyfileTests
             	handle @_api {
             		# Not exported: rate_limit
             		uri strip_prefix /api
-            		reverse_proxy 10.0.0.2:80 10.0.0.3:80
+            		reverse_proxy 10.0.0.2:80 10.0.0.3:80 {
+            			lb_try_duration 10s
+            			lb_retry_match {
+            				method NONE
+            			}
+            		}
             	}
             	# shop_web
             	handle {
