@@ -58,6 +58,7 @@
   items:
     - href: reliability.md
     - href: glossary.md
+    - href: origins.md
     - href: flows/task-running.md
     - href: flows/node-lost.md
 - name: Reference

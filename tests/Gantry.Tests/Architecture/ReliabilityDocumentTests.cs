@@ -4,14 +4,16 @@ namespace Gantry.Tests.Architecture;
 
 public sealed partial class ReliabilityDocumentTests
 {
-    [Fact]
-    public void Every_test_that_a_promise_names_exists()
+    [Theory]
+    [InlineData("reliability.md")]
+    [InlineData("origins.md")]
+    public void Every_test_that_a_promise_names_exists(string document)
     {
         var root = SourceTreeTests.Root();
         var files = Directory
             .EnumerateFiles($"{root}/tests", "*Tests.cs", SearchOption.AllDirectories)
             .ToLookup(Path.GetFileNameWithoutExtension);
-        var named = TestName().Matches(File.ReadAllText($"{root}/docs/reliability.md"));
+        var named = TestName().Matches(File.ReadAllText($"{root}/docs/{document}"));
 
         Assert.NotEmpty(named);
         Assert.All(named, name =>
