@@ -60,12 +60,12 @@ internal static class CaddyfileWriter
                     $"@{ToMatcherName(path)} path {path} {path}{(options.Paths.Contains($"{path}*") ? "" : "/")}*\n"
                 );
         text.Append(Indent).Append(path.Length > 0 ? $"handle @{ToMatcherName(path)} {{\n" : "handle {\n");
-        foreach (var line in BuildDirectives(item, options, path).Concat(BuildHandler(item, options, resolver)))
+        foreach (var line in BuildDirectives(options, path).Concat(BuildHandler(item, options, resolver)))
             text.Append(Indent).Append(Indent).Append(line).Append('\n');
         text.Append(Indent).Append("}\n");
     }
 
-    private static IEnumerable<string> BuildDirectives(IngressRouteItem item, IngressRoute options, string path)
+    private static IEnumerable<string> BuildDirectives(IngressRoute options, string path)
     {
         foreach (
             var (key, isSet) in new[]
@@ -133,6 +133,17 @@ internal static class CaddyfileWriter
         yield return "}";
         foreach (var (name, value) in options.RequestHeaders)
             yield return value.Length > 0 ? $"header_up {name} {Quote(value)}" : $"header_up -{name}";
+        if (options.BackendTls is not { } tls)
+            yield break;
+
+        yield return "transport http {";
+        yield return $"{Indent}tls";
+        yield return $"{Indent}tls_server_name {Quote(options.GetBackendServerName())}";
+        if (tls.SkipsVerification)
+            yield return $"{Indent}tls_insecure_skip_verify";
+        if (tls.Ca is not null)
+            yield return $"{Indent}# The CA is stored in the cluster. Add your own copy of it here: tls_trusted_ca_certs FILE";
+        yield return "}";
     }
 
     private static string? FormatFixedResponse(IngressRouteItem item, IngressRoute options)

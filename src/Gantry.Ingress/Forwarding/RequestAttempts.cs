@@ -30,7 +30,13 @@ internal sealed class RequestAttempts
     private int _closedConnections;
     private bool _mayRepeat;
 
-    private RequestAttempts(HttpContext http, Upstream upstream, IngressRoute rule, bool hasBody, TimeProvider time)
+    private RequestAttempts(
+        HttpContext http,
+        Upstream upstream,
+        IngressRoute rule,
+        ReplayableBody? body,
+        TimeProvider time
+    )
     {
         _http = http;
         _upstream = upstream;
@@ -38,15 +44,16 @@ internal sealed class RequestAttempts
         _connectTimeout = rule.GetConnectTimeout();
         _time = time;
         _startedAt = time.GetTimestamp();
-        if (hasBody)
-            http.Request.Body = _body = new ReplayableBody(http.Request.Body);
+        _body = body;
     }
 
     /// <summary>Starts the attempts to pass a request on. It replaces the request's body by one that can be sent again.</summary>
     public static RequestAttempts ForRequest(HttpContext http, ServiceRoute route, TimeProvider time)
     {
         var hasBody = http.Features.GetRequiredFeature<IHttpRequestBodyDetectionFeature>().CanHaveBody;
-        return new RequestAttempts(http, route.Upstream, route.Rule, hasBody, time)
+        var body = hasBody ? new ReplayableBody(http.Request.Body) : null;
+        http.Request.Body = body ?? http.Request.Body;
+        return new RequestAttempts(http, route.Upstream, route.Rule, body, time)
         {
             _mayRepeat = !route.Rule.NeverRepeats && (http.Request.Method is "GET" or "HEAD" or "OPTIONS"),
         };
@@ -54,7 +61,7 @@ internal sealed class RequestAttempts
 
     /// <summary>Starts the attempts to ask the route's authentication service about a request, which is a GET.</summary>
     public static RequestAttempts ForAuthentication(HttpContext http, ServiceRoute route, TimeProvider time) =>
-        new(http, route.AuthUpstream!, route.Rule, hasBody: false, time) { _mayRepeat = true };
+        new(http, route.AuthUpstream!, route.Rule, body: null, time) { _mayRepeat = true };
 
     /// <summary>Returns the task for the next attempt. The caller must call its <see cref="Destination.End"/>.</summary>
     /// <returns>Null if no task is left.</returns>

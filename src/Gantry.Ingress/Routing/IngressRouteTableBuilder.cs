@@ -80,7 +80,7 @@ internal sealed class IngressRouteTableBuilder(TimeProvider time) : IDisposable
             return settings;
         return settings with
         {
-            Tls = tls with { ServerName = tls.ServerName ?? FindExactHost(route) ?? service.Service },
+            Tls = tls with { ServerName = tls.ServerName ?? route.GetBackendServerName() },
             CaPem = tls.Ca is null ? null : GetOrAddAuthority(config, tls.Ca),
         };
     }
@@ -130,14 +130,11 @@ internal sealed class IngressRouteTableBuilder(TimeProvider time) : IDisposable
     {
         if (route.Health is null)
             return null;
-        var request = new HealthCheckRequest(route.Health, FindExactHost(route));
+        var request = new HealthCheckRequest(route.Health, route.FindExactHost());
         return tasks.ConvertAll(task =>
             _healthChecks.GetOrAdd((task, request), () => new DestinationHealthCheck(task, request, time))
         );
     }
-
-    private static string? FindExactHost(IngressRoute route) =>
-        route.Hosts.FirstOrDefault(host => !IngressHostNameNormalizer.IsWildcard(host));
 
     private static string? FindSecretText(IngressConfig config, string name) =>
         config.Secrets.FirstOrDefault(secret => secret.Secret == name)?.Text;

@@ -6,7 +6,7 @@ public sealed record BackendTlsPolicy
     /// <summary>Full name of a secret with the trusted certificates, in PEM format. Null: those that the node trusts.</summary>
     public string? Ca { get; init; }
 
-    /// <summary>The name that the certificate must have. Null: the route's first exact host, or the service's name.</summary>
+    /// <summary>The name that the certificate must have. Null: the route's first exact host, or <c>localhost</c>.</summary>
     public string? ServerName { get; init; }
 
     /// <summary>Any certificate is accepted.</summary>

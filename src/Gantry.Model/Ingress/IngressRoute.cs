@@ -164,6 +164,12 @@ public sealed record IngressRoute(int Port)
 
     public BackendProtocol GetProtocol() => new(IsH2c, BackendTls);
 
+    /// <returns>The first host that is no wildcard; null if there is none.</returns>
+    public string? FindExactHost() => Hosts.FirstOrDefault(host => !IngressHostNameNormalizer.IsWildcard(host));
+
+    /// <summary>Returns the name that the certificate of a task must have.</summary>
+    public string GetBackendServerName() => BackendTls?.ServerName ?? FindExactHost() ?? "localhost";
+
     /// <summary>Returns the full name of each secret that the route uses, with its key in a compose file.</summary>
     public IEnumerable<(string Key, string Name)> GetSecrets()
     {

@@ -59,7 +59,9 @@ internal sealed partial class IngressCertificateRenewalLoop(
                 var state = store.Current;
                 var next = cipher.IsLocked ? [] : await ReconcileAsync(state, orders.Keys, leadership);
                 foreach (var order in next)
+#pragma warning disable CA2025 // The finally block waits for the orders.
                     orders[order] = ObtainAsync(order.Required, registration, ordersCts.Token);
+#pragma warning restore CA2025
 
                 await Task.Delay(MinInterval, Time, leadership);
                 if (next.Count == 0)

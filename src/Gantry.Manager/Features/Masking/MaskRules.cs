@@ -87,13 +87,12 @@ internal static partial class MaskRules
     }
 
     // The options of a log driver are texts, and those of a route are members with rules of their own.
-    private static bool IsFlat(JsonElement value) =>
-        value.ValueKind switch
-        {
-            JsonValueKind.Object => value.EnumerateObject().All(member => IsText(member.Value)),
-            JsonValueKind.Array => value.EnumerateArray().All(IsText),
-            _ => true,
-        };
+    private static bool IsFlat(JsonElement value)
+    {
+        if (value.ValueKind == JsonValueKind.Object)
+            return value.EnumerateObject().All(member => IsText(member.Value));
+        return value.ValueKind != JsonValueKind.Array || value.EnumerateArray().All(IsText);
+    }
 
     private static bool IsText(JsonElement value) => value.ValueKind is JsonValueKind.String or JsonValueKind.Null;
 

@@ -24,6 +24,23 @@ public sealed class CaddyfileTests
         });
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_route_to_HTTPS_skips_the_verification_only_if_the_route_does(bool skips)
+    {
+        var route = new IngressRoute(443)
+        {
+            Hosts = ["app.test"],
+            BackendTls = new() { SkipsVerification = skips },
+        };
+
+        var text = CaddyfileWriter.Write([new("app.test/", "shop_web", false, route, ["10.0.0.2:443"])]);
+
+        Assert.Contains("tls_server_name \"app.test\"", text, StringComparison.Ordinal);
+        Assert.Equal(skips, text.Contains("tls_insecure_skip_verify", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Routes_of_a_host_are_one_site_and_the_longest_path_is_first() =>
         Assert.Equal(
