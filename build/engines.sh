@@ -10,15 +10,15 @@ test_engines() {
   [ "$(id -u)" = 0 ] || die "Other engines need root."
   [ $# -gt 0 ] || set -- "${engines[@]}"
   install mmdebstrap
-  for project in Gantry.DockerTests Gantry.ClusterTests; do dotnet build "tests/$project" -c Release -v quiet; done
+  for project in Gantry.EngineTests Gantry.SystemTests; do dotnet build "tests/$project" -c Release -v quiet; done
   install "${publish_packages[@]}"
   publish_binary "$packages" "$own_arch"
   mkdir -p "$results"
   for engine in "$@"; do
     make_root "$state/engines/${engine%-containerd}" "${engine%-containerd}" "${run_packages[@]%%=*}" docker-cli docker-buildx docker-registry procps wrk curl pebble
     passed=0 failed=0 skipped=0
-    test_on "$engine" Gantry.DockerTests
-    test_on "$engine" Gantry.ClusterTests --filter-class '*ThreeMachinesTests' '*MeshTests' '*ThreeNodesTourTests' '*Ipv6Tests' '*FirewallReloadTests' '*MovingTasksTests' '*BuildTests' '*ImageTransferTests' '*RunCommandTests'
+    test_on "$engine" Gantry.EngineTests
+    test_on "$engine" Gantry.SystemTests --filter-class '*ThreeMachinesTests' '*MeshTests' '*ThreeNodesTourTests' '*Ipv6Tests' '*FirewallReloadTests' '*MovingTasksTests' '*BuildTests' '*ImageTransferTests' '*RunCommandTests'
     summary+=("$engine: Docker Engine $(cat "$results/$engine.version"): $passed passed, $failed failed, $skipped skipped")
     failures=$((failures + failed))
   done

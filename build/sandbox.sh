@@ -5,7 +5,6 @@
 #
 #   disk     only processes and temporary files; without the right to mount, the command runs directly
 #   engine   the core tools, and the image busybox
-#   core     also the images of samples/shop
 #   system   all tools and images
 #   bench    like system, on the real disk
 #
@@ -142,9 +141,9 @@ start_private_engine() {
 
 make_images() {
   import_busybox
-  # A docker command without buildx warns at each build, so the output is shown only after a failure.
-  [ "$kind" = engine ] || samples/shop/make-images 2>/var/log/images.log || { cat /var/log/images.log >&2; exit 1; }
   has_all_tools || return 0
+  # A docker command without buildx warns at each build, so the output is shown only after a failure.
+  samples/shop/make-images 2>/var/log/images.log || { cat /var/log/images.log >&2; exit 1; }
   build/monitor-images.sh /opt/monitor-programs
   build/s3-images.sh
 }

@@ -3,4 +3,4 @@
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 ./dev test-cluster --filter-class '*RequestReleaseTests'
-cp artifacts/bin/Gantry.ClusterTests/release/pictures/requests-light.png docs/overview.png
+cp artifacts/bin/Gantry.SystemTests/release/pictures/requests-light.png docs/overview.png

@@ -1,51 +1,51 @@
-# Sourced by ./dev: the test commands. The trait `Tier` puts each test into either test_core or test_system.
+# Sourced by ./dev: the test commands. The trait `Tier` marks the exceptions; see tests/Gantry.Testing/Tier.cs.
 
 packages=artifacts/gantry
-# The values of the trait `Area`.
-areas=(network ingress managers data tasks compose clients setup smoke old-engine)
+# The folders of Gantry.SystemTests.
+areas=(network ingress managers data tasks compose clients setup)
 
 test_core() {
-  local tools=core filter=() remark='' is_ready=true
+  local tools=core filter=(--filter-not-trait Tier=System Tier=Release) remark='' is_ready=true
   if [ "$(id -u)" != 0 ]; then
-    tools=fast filter=(--filter-not-trait Needs=Root)
-    remark="Left out, because they need root: Gantry.DockerTests, Gantry.ClusterTests, and the tests with the trait Needs=Root."
+    tools=fast filter+=(Needs=Root)
+    remark="Left out, because they need root: Gantry.EngineTests, Gantry.SystemTests, and the tests with the trait Needs=Root."
   fi
+  # The analyzers take half of a build. `./dev check` and CI run them.
+  [ -n "${CI:-}" ] || export RunAnalyzers="${RunAnalyzers:-false}"
   begin_run core
   install_for $tools
   start tools fetch_tools $tools
-  start build build_project Gantry.slnx
+  start build build_project Gantry.slnx -p:BuildWebUi=false
   start "format check" csharpier check .
   finish "format check" || true
   finish tools || is_ready=false
   finish build || is_ready=false
   $is_ready || end_run
 
-  # A process runs one simulated cluster at a time, on one core. The other tests use the remaining cores meanwhile, and then
-  # a second process takes their place.
-  local virtual=(--filter-trait Clock=Virtual --filter-not-trait Tier=System Tier=Release "${filter[@]}")
-  local late=(Gantry.Tests.Cluster.{Faults,Sources})
-  start_tests Gantry.Tests@clusters disk 35m "${virtual[@]}" --filter-not-namespace "${late[@]}"
-  start_tests Gantry.Tests disk 35m --filter-not-trait Clock=Virtual Tier=System "${filter[@]}"
-  [ $tools = fast ] || start_tests Gantry.DockerTests engine 20m --filter-not-trait Tier=System
-  finish_tests Gantry.Tests
+  # A process runs one simulated cluster at a time. The two halves take about equally long.
+  local half=(Gantry.SimulatedTests.{Backups,Sources})
+  start_tests Gantry.SimulatedTests@1 disk 25m "${filter[@]}" --filter-namespace "${half[@]}"
+  start_tests Gantry.SimulatedTests@2 disk 25m "${filter[@]}" --filter-not-namespace "${half[@]}"
+  start_tests Gantry.UnitTests disk 25m "${filter[@]}"
+  finish_tests Gantry.UnitTests
   if [ $tools = core ]; then
-    start_tests Gantry.ClusterTests core 25m --filter-trait Tier=Core
-    finish_tests Gantry.DockerTests
-    finish_tests Gantry.ClusterTests
+    start_tests Gantry.EngineTests engine 20m "${filter[@]}"
+    start_tests Gantry.SystemTests engine 15m --filter-trait Tier=Core
+    finish_tests Gantry.EngineTests
+    finish_tests Gantry.SystemTests
   fi
-  start_tests Gantry.Tests@sequences disk 20m "${virtual[@]}" --filter-namespace "${late[@]}"
-  finish_tests Gantry.Tests@sequences
-  finish_tests Gantry.Tests@clusters
+  finish_tests Gantry.SimulatedTests@1
+  finish_tests Gantry.SimulatedTests@2
   end_run "$remark"
 }
 
-# test_system [AREA...]: the few system tests outside of Gantry.ClusterTests always run, beside the native compiler.
+# test_system [AREA...]: the slow tests of the other projects always run, beside the native compiler.
 test_system() {
-  local area traits=() has_old_engine=false
-  [ $# != 0 ] || set -- "${areas[@]}"
+  local area project namespaces=() others=(Gantry.{Unit,Engine,Simulated}Tests)
+  [ $# != 0 ] || set -- "${areas[@]}" old-engine
   for area in "$@"; do
-    [[ " ${areas[*]} " == *" $area "* ]] || die "There is no area '$area'. Choose from: ${areas[*]}"
-    if [ "$area" = old-engine ]; then has_old_engine=true; else traits+=("Area=$area"); fi
+    [[ " ${areas[*]} smoke old-engine " == *" $area "* ]] || die "There is no area '$area'. Choose from: ${areas[*]} smoke old-engine"
+    [[ " ${areas[*]} " != *" $area "* ]] || namespaces+=("Gantry.SystemTests.${area^}")
   done
   [ "$(id -u)" = 0 ] || die "The system tests need root. Run ./dev test-system as root."
   begin_run system
@@ -57,31 +57,35 @@ test_system() {
   finish tools || end_run
 
   start "workflow check" check_workflows
-  start_tests Gantry.Tests disk 15m --filter-trait Tier=System
-  start_tests Gantry.DockerTests engine 15m --filter-trait Tier=System
+  start_tests Gantry.UnitTests disk 15m --filter-trait Tier=System
+  start_tests Gantry.EngineTests engine 15m --filter-trait Tier=System
+  start_tests Gantry.SimulatedTests disk 20m --filter-trait Tier=System
   finish "workflow check" || true
   command -v actionlint >/dev/null || skipped=$((skipped + 1))
-  finish_tests Gantry.Tests
-  finish_tests Gantry.DockerTests
+  for project in "${others[@]}"; do finish_tests "$project"; done
   finish "native binary" || end_run
   start packages pack_for_tests
   finish packages || end_run
 
   use_packages
-  if [ ${#traits[@]} != 0 ]; then
-    start_tests Gantry.ClusterTests system 75m --filter-trait "${traits[@]}" --filter-not-trait Tier=Core Tier=Faults
-    finish_tests Gantry.ClusterTests
+  if [ ${#namespaces[@]} != 0 ]; then
+    start_tests Gantry.SystemTests system 90m --filter-namespace "${namespaces[@]}" --filter-not-trait Tier=Faults
+    finish_tests Gantry.SystemTests
   fi
-  if $has_old_engine; then test_old_engine; fi
+  if [[ " $* " == *" smoke "* ]]; then
+    start_tests Gantry.SystemTests@smoke system 30m --filter-trait Tier=Smoke
+    finish_tests Gantry.SystemTests@smoke
+  fi
+  if [[ " $* " == *" old-engine "* ]]; then test_old_engine; fi
   end_run
 }
 
 test_old_engine() {
   local -x GANTRY_TEST_ENGINE=bookworm
-  start_tests Gantry.DockerTests@20.10 engine 20m
-  finish_tests Gantry.DockerTests@20.10
-  start_tests Gantry.ClusterTests@20.10 system 20m --filter-trait Area=old-engine
-  finish_tests Gantry.ClusterTests@20.10
+  start_tests Gantry.EngineTests@20.10 engine 20m
+  finish_tests Gantry.EngineTests@20.10
+  start_tests Gantry.SystemTests@20.10 system 20m --filter-trait Tier=OldEngine
+  finish_tests Gantry.SystemTests@20.10
 }
 
 # test_long [RUN [ARGUMENT...]]: without a name, every run, even if one fails.
@@ -92,7 +96,7 @@ test_long() {
     fuzz)    GANTRY_FUZZ=200000 test_fast --filter-class '*FuzzTests' "${@:2}" ;;
     engines) test_engines "${@:2}" ;;
     stateful) test_stateful "${@:2}" ;;
-    year)    test_fast --filter-class '*YearTests' "${@:2}" ;;
+    year)    test_simulated --filter-class '*YearTests' "${@:2}" ;;
     scale)   test_native --filter-class '*.ScaleTests' "${@:2}" ;;
     soak)    GANTRY_LONG=1 test_native --filter-class '*ShopSoakTests' "${@:2}" ;;
     upgrade) test_upgrade "${@:2}" ;;
@@ -136,7 +140,7 @@ test_faults() {
     '*WellKnownStacksTests' '*TunnelTests' "$@"
 }
 
-# Formats the files that differ from the last commit, then builds and runs the fast tier.
+# Formats the files that differ from the last commit, then builds with the analyzers and runs the unit tests.
 check() {
   local files
   mapfile -t files < <(git diff --name-only --diff-filter=d HEAD -- '*.cs'; git ls-files --others --exclude-standard -- '*.cs')
@@ -148,11 +152,11 @@ check() {
 simulate() {
   local count="${1:-100}" first="${2:-$((RANDOM * 32768))}" cores share step steps=()
   prepare_tests fast
-  build_project tests/Gantry.Tests -p:BuildWebUi=false
+  build_project tests/Gantry.SimulatedTests -p:BuildWebUi=false
   begin_run simulation
   for ((cores = $(nproc); count > 0; cores--)); do
     share=$(((count + cores - 1) / cores))
-    steps+=("Gantry.Tests@$first")
+    steps+=("Gantry.SimulatedTests@$first")
     GANTRY_SEEDS="$first $share" start_tests "${steps[-1]}" disk $((30 + 2 * share))m --filter-method '*_steps_of_a_seed_break_no_rule'
     first=$((first + share)) count=$((count - share))
   done
@@ -160,27 +164,31 @@ simulate() {
   end_run
 }
 
-test_fast() {
-  local filter=(--filter-not-trait Needs=WebUi)
+test_fast() { test_in_process Gantry.UnitTests "$@"; }
+
+test_simulated() { test_in_process Gantry.SimulatedTests "$@"; }
+
+# test_in_process PROJECT [OPTION...]: with options, the caller chooses the tests.
+test_in_process() {
+  local filter=()
   [ "$(id -u)" = 0 ] || filter+=(--filter-not-trait Needs=Root)
-  # With arguments, the caller chooses the tests.
-  [ $# != 0 ] || filter+=(--filter-not-trait Tier=System Tier=Release)
+  [ $# != 1 ] || filter+=(--filter-not-trait Tier=System Tier=Release)
   prepare_tests fast
-  build_project tests/Gantry.Tests -p:BuildWebUi=false
-  run_tests Gantry.Tests disk "${filter[@]}" "$@"
+  build_project "tests/$1" -p:BuildWebUi=false
+  run_tests "$1" disk "${filter[@]}" "${@:2}"
 }
 
 test_docker() {
   prepare_tests core
-  build_project tests/Gantry.DockerTests -p:BuildWebUi=false
-  run_tests Gantry.DockerTests engine "$@"
+  build_project tests/Gantry.EngineTests -p:BuildWebUi=false
+  run_tests Gantry.EngineTests engine "$@"
 }
 
 test_cluster() {
   prepare_tests system
-  build_project tests/Gantry.ClusterTests
+  build_project tests/Gantry.SystemTests
   [ $# != 0 ] || set -- --filter-not-trait Tier=Release
-  run_tests Gantry.ClusterTests system "$@"
+  run_tests Gantry.SystemTests system "$@"
 }
 
 test_native() {

@@ -8,12 +8,12 @@ core_tools=(
   docker-registry         # private registries
   dnsmasq-base=dnsmasq    # the sandbox's resolver; reads the exported hosts file
   curl                    # HTTPS from other networks
-  chromium                # the web UI
-  libatomic1              # needed by Playwright's Node.js
   procps=ps
 )
 
 system_tools=(
+  chromium                # the web UI
+  libatomic1              # needed by Playwright's Node.js
   strace                  # sees what is flushed to the disk
   skopeo                  # a client of the cluster's registry
   docker-compose          # the other tool that takes stacks down
@@ -44,7 +44,7 @@ system_tools=(
   openssl                 # the certificate of the K3s stand-in
 )
 
-# fetch_tools fast|core|system: each includes those before it. Only `fast`, for Gantry.Tests, works without root.
+# fetch_tools fast|core|system: each includes those before it. Only `fast`, for the tests in process, works without root.
 fetch_tools() (
   mkdir -p "$cache/bin"
   # Several checkouts may share the cache.
@@ -54,8 +54,8 @@ fetch_tools() (
   [ "$1" != fast ] || return 0
   unpack_missing core "${core_tools[@]}"
   fetch_engine trixie
-  build/sandbox.sh disk samples/shop/make-images --root-only
   [ "$1" != core ] || return 0
+  build/sandbox.sh disk samples/shop/make-images --root-only
   mkdir -p "$cache/opt"
   unpack_missing system "${system_tools[@]}"
   fetch_engine bookworm

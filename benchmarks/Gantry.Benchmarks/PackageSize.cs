@@ -1,5 +1,5 @@
 using System.Globalization;
-using Gantry.DockerTests.Testing;
+using Gantry.Testing.Docker;
 
 namespace Gantry.Benchmarks;
 

@@ -1,4 +1,4 @@
-using Gantry.ClusterTests.Monitoring;
+using Gantry.SystemTests.Clients;
 
 namespace Gantry.Benchmarks.Clusters;
 

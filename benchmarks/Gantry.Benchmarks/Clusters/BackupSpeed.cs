@@ -1,12 +1,10 @@
 using System.Globalization;
 using System.Text.Json;
-using Gantry.ClusterTests.Backups;
-using Gantry.ClusterTests.Hosts;
-using Gantry.ClusterTests.Shop;
-using Gantry.ClusterTests.Testing;
-using Gantry.DockerTests.Testing;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
+using Gantry.SystemTests.Labs;
+using Gantry.SystemTests.Testing;
+using Gantry.Testing.Docker;
 
 namespace Gantry.Benchmarks.Clusters;
 

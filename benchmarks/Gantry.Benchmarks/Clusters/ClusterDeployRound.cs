@@ -1,5 +1,5 @@
 using Gantry.Benchmarks.Servers;
-using Gantry.ClusterTests.Hosts;
+using Gantry.SystemTests.Labs;
 using Gantry.Worker.Docker.Mapping;
 
 namespace Gantry.Benchmarks.Clusters;

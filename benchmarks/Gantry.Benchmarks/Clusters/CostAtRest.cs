@@ -1,7 +1,8 @@
 using System.Globalization;
 using Gantry.Benchmarks.Servers;
-using Gantry.ClusterTests.Hosts;
-using Gantry.ClusterTests.Testing;
+using Gantry.SystemTests.Labs;
+using Gantry.SystemTests.LongRuns;
+using Gantry.SystemTests.Testing;
 
 namespace Gantry.Benchmarks.Clusters;
 

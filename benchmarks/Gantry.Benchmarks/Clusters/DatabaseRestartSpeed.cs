@@ -1,8 +1,7 @@
 using System.Globalization;
 using System.Net.Sockets;
-using Gantry.ClusterTests.Hosts;
-using Gantry.ClusterTests.Shop;
-using Gantry.ClusterTests.Testing;
+using Gantry.SystemTests.Labs;
+using Gantry.SystemTests.Testing;
 
 namespace Gantry.Benchmarks.Clusters;
 

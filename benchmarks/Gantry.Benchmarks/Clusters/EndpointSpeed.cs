@@ -1,7 +1,7 @@
 using System.Net;
 using Gantry.Benchmarks.Servers;
-using Gantry.ClusterTests.Hosts;
-using Gantry.ClusterTests.Testing;
+using Gantry.SystemTests.Labs;
+using Gantry.SystemTests.Testing;
 using Gantry.Worker.Docker.Mapping;
 
 namespace Gantry.Benchmarks.Clusters;

@@ -1,8 +1,8 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
-using Gantry.ClusterTests.Hosts;
-using Gantry.ClusterTests.Managers;
-using Gantry.ClusterTests.Testing;
+using Gantry.SystemTests.Labs;
+using Gantry.SystemTests.Managers;
+using Gantry.SystemTests.Testing;
 
 namespace Gantry.Benchmarks.Clusters;
 

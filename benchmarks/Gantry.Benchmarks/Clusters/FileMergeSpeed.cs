@@ -1,4 +1,4 @@
-using Gantry.ClusterTests.Hosts;
+using Gantry.SystemTests.Labs;
 
 namespace Gantry.Benchmarks.Clusters;
 

@@ -1,10 +1,10 @@
 using System.Globalization;
 using Gantry.Benchmarks.Servers;
 using Gantry.Client.Routes;
-using Gantry.ClusterTests.Testing;
-using Gantry.DockerTests.Testing;
 using Gantry.Model.Deployments;
-using Gantry.Tests.Testing;
+using Gantry.SystemTests.Testing;
+using Gantry.Testing;
+using Gantry.Testing.Docker;
 
 namespace Gantry.Benchmarks.Clusters;
 

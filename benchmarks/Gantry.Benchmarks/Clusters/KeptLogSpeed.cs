@@ -1,6 +1,5 @@
-using Gantry.ClusterTests.Backups;
-using Gantry.ClusterTests.Hosts;
-using Gantry.ClusterTests.Testing;
+using Gantry.SystemTests.Labs;
+using Gantry.SystemTests.Testing;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Gantry.ClusterTests.Hosts;
-using Gantry.DockerTests.Testing;
+using Gantry.SystemTests.Labs;
+using Gantry.Testing.Docker;
 
 namespace Gantry.Benchmarks.Clusters;
 

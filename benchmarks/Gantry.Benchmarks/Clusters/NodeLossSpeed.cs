@@ -1,6 +1,6 @@
-using Gantry.ClusterTests.Hosts;
-using Gantry.ClusterTests.Testing;
 using Gantry.Model.Nodes;
+using Gantry.SystemTests.Labs;
+using Gantry.SystemTests.Testing;
 
 namespace Gantry.Benchmarks.Clusters;
 

@@ -1,9 +1,10 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
-using Gantry.ClusterTests.Hosts;
-using Gantry.ClusterTests.Testing;
-using Gantry.DockerTests.Testing;
+using Gantry.SystemTests.Labs;
+using Gantry.SystemTests.Testing;
+using Gantry.Testing;
+using Gantry.Testing.Docker;
 
 namespace Gantry.Benchmarks.Clusters;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Gantry.ClusterTests.Testing;
+using Gantry.SystemTests.Testing;
 
 namespace Gantry.Benchmarks.Clusters;
 

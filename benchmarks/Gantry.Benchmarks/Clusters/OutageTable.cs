@@ -1,6 +1,6 @@
-using Gantry.ClusterTests.Hosts;
-using Gantry.ClusterTests.Testing;
-using Gantry.DockerTests.Testing;
+using Gantry.SystemTests.Labs;
+using Gantry.SystemTests.Testing;
+using Gantry.Testing.Docker;
 
 namespace Gantry.Benchmarks.Clusters;
 

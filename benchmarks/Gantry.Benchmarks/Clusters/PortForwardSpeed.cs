@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using Gantry.ClusterTests.Hosts;
-using Gantry.ClusterTests.Testing;
-using Gantry.DockerTests.Testing;
+using Gantry.SystemTests.Labs;
+using Gantry.SystemTests.Testing;
+using Gantry.Testing.Docker;
 
 namespace Gantry.Benchmarks.Clusters;
 

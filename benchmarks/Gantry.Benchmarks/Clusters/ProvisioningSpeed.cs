@@ -1,8 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
-using Gantry.ClusterTests.Provisioning;
-using Gantry.ClusterTests.Shop;
 using Gantry.Model.Api;
+using Gantry.SystemTests.Labs;
 
 namespace Gantry.Benchmarks.Clusters;
 

@@ -1,8 +1,8 @@
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
-using Gantry.ClusterTests.Hosts;
-using Gantry.ClusterTests.Testing;
+using Gantry.SystemTests.Labs;
+using Gantry.SystemTests.Testing;
 
 namespace Gantry.Benchmarks.Clusters;
 

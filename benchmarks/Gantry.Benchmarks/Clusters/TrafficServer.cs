@@ -2,8 +2,8 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Gantry.ClusterTests.Hosts;
-using Gantry.DockerTests.Testing;
+using Gantry.SystemTests.Labs;
+using Gantry.Testing.Docker;
 
 namespace Gantry.Benchmarks.Clusters;
 

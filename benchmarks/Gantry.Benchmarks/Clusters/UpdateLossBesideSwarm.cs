@@ -1,5 +1,5 @@
 using System.Net;
-using Gantry.ClusterTests.Hosts;
+using Gantry.SystemTests.Labs;
 
 namespace Gantry.Benchmarks.Clusters;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
-using Gantry.ClusterTests.Hosts;
-using Gantry.ClusterTests.Shop;
-using Gantry.ClusterTests.Testing;
+using Gantry.SystemTests.Labs;
+using Gantry.SystemTests.Testing;
 
 namespace Gantry.Benchmarks.Clusters;
 

@@ -2,7 +2,8 @@ using System.Globalization;
 using Gantry.Compose;
 using Gantry.Compose.Reading;
 using Gantry.Model.Stacks;
-using Gantry.Tests.Compose;
+using Gantry.Testing.Compose;
+using Gantry.UnitTests.Compose;
 
 namespace Gantry.Benchmarks.Compose;
 

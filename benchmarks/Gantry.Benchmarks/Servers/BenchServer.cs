@@ -4,8 +4,8 @@ using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Gantry.Client;
 using Gantry.Client.Routes;
-using Gantry.ClusterTests.Testing;
 using Gantry.Model.Stacks;
+using Gantry.SystemTests.Testing;
 using Gantry.Worker.Networking;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
-using Gantry.ClusterTests.Testing;
+using Gantry.SystemTests.Testing;
 using Gantry.Worker.Dns;
 using Microsoft.Extensions.Logging.Abstractions;
 

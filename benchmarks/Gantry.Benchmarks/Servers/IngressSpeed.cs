@@ -1,9 +1,10 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Gantry.ClusterTests.Ingress;
-using Gantry.ClusterTests.Testing;
 using Gantry.Model.Ingress;
+using Gantry.SystemTests.Ingress;
+using Gantry.SystemTests.Testing;
+using Gantry.Testing;
 
 namespace Gantry.Benchmarks.Servers;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Gantry.Client.Routes;
-using Gantry.DockerTests.Testing;
+using Gantry.Testing.Docker;
 
 namespace Gantry.Benchmarks.Servers;
 

@@ -1,9 +1,0 @@
-namespace Gantry.ClusterTests.Transcripts;
-
-internal enum StoryStepKind
-{
-    Remark,
-    Stack,
-    Write,
-    Command,
-}

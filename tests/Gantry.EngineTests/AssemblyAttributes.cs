@@ -1,0 +1,3 @@
+using Gantry.Testing.Docker;
+
+[assembly: AssemblyFixture(typeof(LocalEngine))]

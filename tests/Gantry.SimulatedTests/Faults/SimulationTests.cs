@@ -1,0 +1,74 @@
+using Gantry.Testing;
+
+namespace Gantry.SimulatedTests.Faults;
+
+/// <summary>Random commands and faults, checked against what the engines run. CONTRIBUTING.md says how to use it.</summary>
+[Trait(Needs.Name, Needs.Root)]
+[Trait(Tier.Name, Tier.System)]
+public sealed class SimulationTests
+{
+    /// <summary><c>GANTRY_SEEDS</c> has the first seed, their number, and optionally the distance between them.</summary>
+    public static TheoryData<int> GetSeeds(string fallback) =>
+        Array.ConvertAll((Environment.GetEnvironmentVariable("GANTRY_SEEDS") ?? fallback).Split(' '), int.Parse)
+            is [var first, var count, .. var rest]
+            ? [.. Enumerable.Range(0, count).Select(index => first + (index * rest.FirstOrDefault(1)))]
+            : [];
+
+    [Theory]
+    [MemberData(nameof(GetSeeds), "1 4")]
+    public async Task The_steps_of_a_seed_break_no_rule(int seed)
+    {
+        var (managers, steps) = (seed % 2 == 0 ? 3 : 1, Step.Generate(seed));
+        if (await SimulationRun.FindViolationAsync(managers, steps) is not { } violation)
+            return;
+        steps = await ShrinkAsync(steps, violation, rest => SimulationRun.FindViolationAsync(managers, rest));
+        Assert.Fail($"Seed {seed}: {violation}\n[InlineData({managers}, \"{string.Join(", ", steps)}\")]");
+    }
+
+    [Theory]
+    [InlineData(1, "Blackout 0 0 0")]
+    [InlineData(1, "SetBack 0 0 0, Clone 1 0 0, StopContainer 0 1 0")]
+    [InlineData(1, "LoseRegistry 0 1 0, BootAlone 0 0 0")]
+    [InlineData(1, "CrashOnFullDisk 3 4 0")]
+    [InlineData(1, "FillDisk 1 0 0, Deploy 0 2 30, Heal 1 0 30, BootAlone 0 0 0")]
+    [InlineData(1, "FillDisk 1 0 1, Promote 2 0 2")]
+    [InlineData(1, "PowerOff 1 0 0")]
+    [InlineData(1, "Unplug 4 0 0")]
+    [InlineData(3, "Scale 0 0 30, BackUp 0 0 30, FailOver 0 0 10")]
+    public async Task Fixed_lists_of_steps_break_no_rule(int managers, string steps) =>
+        Assert.Null(await SimulationRun.FindViolationAsync(managers, Step.ParseList(steps)));
+
+    [Theory]
+    [MemberData(nameof(GetSeeds), "1 1")]
+    public async Task The_operator_steps_of_a_seed_break_no_rule(int seed)
+    {
+        var steps = OperatorRun.Generate(seed);
+        if (await OperatorRun.FindViolationAsync(steps) is { } violation)
+            Assert.Fail(
+                $"Seed {seed}: {violation}\n{string.Join(", ", await ShrinkAsync(steps, violation, OperatorRun.FindViolationAsync))}"
+            );
+    }
+
+    [Theory]
+    [MemberData(nameof(GetSeeds), "1 2")]
+    public Task The_project_steps_of_a_seed_break_no_rule(int seed) =>
+        SimulatedProjectSequence.RunAsync(seed, steps: 20);
+
+    /// <summary>Leaves out ever smaller parts, as long as the same property fails (source: Zeller, delta debugging).</summary>
+    private static async Task<List<T>> ShrinkAsync<T>(List<T> steps, string violation, Func<List<T>, Task<string?>> run)
+    {
+        if (Environment.GetEnvironmentVariable("GANTRY_SHRINK") == "0")
+            return steps;
+        for (var size = steps.Count / 2; size > 0; size /= 2)
+        {
+            for (var start = steps.Count - size; start >= 0; start -= size)
+            {
+                List<T> rest = [.. steps[..start], .. steps[(start + size)..]];
+                if ((await run(rest))?.Split(':')[0] == violation.Split(':')[0])
+                    steps = rest;
+            }
+        }
+
+        return steps;
+    }
+}

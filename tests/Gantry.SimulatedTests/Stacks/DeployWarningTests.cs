@@ -1,0 +1,43 @@
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.SimulatedTests.Simulation;
+
+namespace Gantry.SimulatedTests.Stacks;
+
+/// <summary>Which warnings a deploy has, and how they are shown.</summary>
+public sealed class DeployWarningTests
+{
+    [Fact]
+    public async Task Many_warnings_are_grouped_with_the_worst_first_and_strict_sees_all()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var unset = string.Join(' ', Enumerable.Range(1, 30).Select(number => $"$UNSET{number}"));
+        var compose = $"services: {{db: {{image: 'sim:runs', ports: ['5432:5432'], command: 'run {unset}'}}}}";
+
+        var strict = await cluster.DeployAsync("shop", compose, "--strict", ExitCode.Validation);
+        Assert.Empty(await cluster.ListAsync<StackItem>("stack ls"));
+        var verbose = await cluster.RunAsync("plan shop --verbose");
+        var deployed = await cluster.DeployAsync("shop", compose);
+
+        Assert.All([strict.Error, verbose.Out], text => Assert.Matches("(?s)port 5432.*UNSET30", text));
+        Assert.Matches("^warning: .*port 5432.*\nwarning: .*29 more.*\nwarning: .*--verbose", deployed.Error);
+    }
+
+    [Fact]
+    public async Task A_standby_is_said_to_be_useless_if_its_data_may_be_on_the_only_manager()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+
+        Assert.Contains("cannot take over", await PlanAsync(""), StringComparison.Ordinal);
+        Assert.DoesNotContain("cannot take over", await PlanAsync("node.role == worker"), StringComparison.Ordinal);
+
+        async Task<string> PlanAsync(string constraint) =>
+            (
+                await cluster.DeployAsync(
+                    "shop",
+                    $"services: {{db: {{image: 'sim:runs', volumes: [/d], x-gantry: {{standby: {{}}}}, deploy: {{placement: {{constraints: [{constraint}]}}}}}}}}",
+                    "--plan"
+                )
+            ).Out;
+    }
+}

@@ -1,0 +1,55 @@
+using Gantry.SystemTests.Labs;
+using Gantry.SystemTests.Testing;
+using Microsoft.Playwright;
+
+namespace Gantry.SystemTests.Clients;
+
+/// <summary>A stack from a repository, its project files and a one-off command in a real browser.</summary>
+public sealed class PageSourceTests
+{
+    private const string Project = """
+        mkdir app; echo 'Hello from git' >app/greeting
+        echo 'services: {web: {image: busybox:1.36, command: sleep 1d, stop_signal: SIGKILL, volumes: [./app:/app]}}' >compose.yaml
+        git init -q; git add -A; git -c user.name=Ana -c user.email=ana@example.com commit -qm 'First version'
+        """;
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_stack_is_created_from_a_repository_shows_its_file_answers_and_runs_a_command()
+    {
+        await using var cluster = await LabCluster.StartAsync(workers: 0, Ct);
+        await using var ssh = await SshServer.StartAsync(cluster.ServerMachine, Ct);
+        var folder = Directory.CreateDirectory($"{ssh.Home}/shop").FullName;
+        await cluster.Server.RunScriptAsync($"cd {folder}\n{Project}", Ct);
+        await using var browser = await PageBrowser.StartAsync(cluster.Lab.Switch.Neighbour, Ct);
+        var page = browser.Page;
+        await browser.VisitAsync(cluster.Server, Ct);
+        await browser.CreateUserAsync();
+
+        await browser.OpenAsync("follow");
+        await page.GetByLabel("Name of the stack").FillAsync("shop");
+        await page.GetByLabel("URL of the repository").FillAsync($"root@{cluster.ServerMachine.Address}:{folder}");
+        await page.GetByLabel("Private deploy key").FillAsync(await File.ReadAllTextAsync(ssh.Identity, Ct));
+        await page.GetByLabel("Fingerprint of the server").FillAsync(ssh.Fingerprint);
+        await ClickAsync("Show the plan");
+        await ClickAsync("Deploy and follow");
+        await page.GetByText("succeeded").First.WaitForAsync();
+
+        await cluster.Server.RunScriptAsync("gantry source sync shop --data-files ./app/uploads", Ct);
+        await browser.OpenAsync("stacks/shop");
+        await page.GetByText("./app/uploads is data").WaitForAsync();
+        Assert.Empty(await browser.InspectAsync("stack-from-git"));
+
+        await browser.OpenAsync("services/shop_web?tab=run");
+        await page.GetByLabel("Command", new() { Exact = true }).FillAsync("sh -c 'cat /app/greeting'");
+        await ClickAsync("Run");
+        await page.Locator(".log-text").GetByText("Hello from git").WaitForAsync();
+        await page.GetByText("succeeded").WaitForAsync();
+        Assert.Empty(await browser.InspectAsync("run-command"));
+        Assert.Empty(browser.Errors);
+
+        Task ClickAsync(string button) =>
+            page.GetByRole(AriaRole.Button, new() { Name = button, Exact = true }).ClickAsync();
+    }
+}

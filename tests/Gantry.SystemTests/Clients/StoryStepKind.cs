@@ -1,0 +1,9 @@
+namespace Gantry.SystemTests.Clients;
+
+internal enum StoryStepKind
+{
+    Remark,
+    Stack,
+    Write,
+    Command,
+}

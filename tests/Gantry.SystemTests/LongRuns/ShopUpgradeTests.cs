@@ -1,0 +1,58 @@
+using Gantry.SystemTests.Labs;
+using Gantry.SystemTests.Testing;
+using Gantry.Testing;
+
+namespace Gantry.SystemTests.LongRuns;
+
+/// <summary>A cluster of the commit that build/baseline.sh builds runs <c>samples/shop</c>, and is upgraded to this one.</summary>
+[Trait(Tier.Name, Tier.Release)]
+public sealed class ShopUpgradeTests
+{
+    [Fact]
+    public async Task An_upgrade_under_orders_restarts_no_container_and_loses_no_order_or_backup()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        await using var cluster = await GantryBinary.UseAsync(GantryBinary.Baseline, () =>
+            LabCluster.StartAsync(workers: 2, ct, hasOwnBinaries: true)
+        );
+        await using var shop = new ShopCluster(cluster)
+        {
+            DatabaseSettings = "{x-gantry: {backup: {schedule: '@yearly', dump: pg_dump -U postgres shop}}}",
+        };
+        var backup = await GantryBinary.UseAsync(GantryBinary.Baseline, async () =>
+        {
+            await shop.OpenAsync(ct);
+            return (await shop.RunAsync(ct, "backup", "run", "shop_db")).Trim();
+        });
+        var (containers, failures) = (ListContainers(cluster), shop.FailedOrders);
+        var database = cluster.Running().Single(ShopCluster.IsDatabase).Id;
+
+        await shop.RunAsync(ct, "cluster", "upgrade", "--to", GantryBinary.Path);
+        await shop.WaitUntilServingAsync(ct);
+
+        foreach (var machine in cluster.Lab.Machines)
+            await machine.Network.RunAsync(ct, "cmp", GantryBinary.Path, machine.Network.Binary!);
+        Assert.Equal(containers, ListContainers(cluster));
+        Assert.True(
+            failures == shop.FailedOrders,
+            await cluster.FormatDiagnosticsAsync($"orders have failed: {shop.LastFailures}")
+        );
+        Assert.Contains(backup, await shop.RunAsync(ct, "backup", "ls"), StringComparison.Ordinal);
+
+        (await shop.DeployAsync("2", ct)).ExpectSuccess();
+        await shop.RunAsync(ct, "backup", "run", "shop_db");
+        await shop.WaitUntilServingAsync(ct);
+        Assert.Equal(database, cluster.Running().Single(ShopCluster.IsDatabase).Id);
+        await shop.AssertOrdersKeptAsync(ct);
+    }
+
+    // The scheduled report starts and ends by itself.
+    private static List<string> ListContainers(LabCluster cluster) =>
+        [
+            .. cluster
+                .Running()
+                .Where(container => !container.Slot.Contains("_report", StringComparison.Ordinal))
+                .Select(container => container.Id)
+                .Order(),
+        ];
+}

@@ -1,0 +1,45 @@
+using Gantry.Testing.Docker;
+
+namespace Gantry.SystemTests.Testing;
+
+/// <summary>
+/// The program under test: as built beside the tests, or the one that <c>GANTRY_BINARY</c> names, such as a published
+/// one.
+/// </summary>
+internal static class GantryBinary
+{
+    private static readonly AsyncLocal<string?> Other = new();
+
+    private static readonly string Default = Environment.GetEnvironmentVariable("GANTRY_BINARY")
+        is { Length: > 0 } named
+        ? named
+        : System.IO.Path.Combine(AppContext.BaseDirectory, "gantry");
+
+    public static string Path => Other.Value ?? Default;
+
+    /// <summary>The binary of the earlier commit that build/baseline.sh builds.</summary>
+    public static string Baseline =>
+        Environment.GetEnvironmentVariable("BASELINE_BINARY")
+        ?? throw new InvalidOperationException("BASELINE_BINARY is not set. Add this run to build/baseline.sh.");
+
+    /// <summary>Whether this is a JIT-compiled build instead of the published native binary.</summary>
+    public static bool IsDebugBuild { get; } =
+        File.Exists(System.IO.Path.ChangeExtension(Path, ".dll")) || File.Exists(Path + ".dll");
+
+    /// <summary>Makes the nodes and the commands that the work starts run another binary.</summary>
+    public static async Task<T> UseAsync<T>(string path, Func<Task<T>> work)
+    {
+        Other.Value = path;
+        return await work();
+    }
+
+    /// <returns>The path of a working copy in this folder.</returns>
+    public static async Task<string> CopyAsync(string folder, CancellationToken ct)
+    {
+        // A file that this process writes stays busy while another test forks.
+        await HostTool.RunAsync(ct, "cp", Path, $"{folder}/gantry");
+        if (IsDebugBuild)
+            File.CreateSymbolicLink($"{folder}/gantry.dll", $"{Path}.dll");
+        return $"{folder}/gantry";
+    }
+}

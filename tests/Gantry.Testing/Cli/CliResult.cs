@@ -1,0 +1,3 @@
+namespace Gantry.Testing.Cli;
+
+internal sealed record CliResult(int ExitCode, string Out, string Error);

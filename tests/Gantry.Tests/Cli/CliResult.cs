@@ -1,3 +1,0 @@
-namespace Gantry.Tests.Cli;
-
-internal sealed record CliResult(int ExitCode, string Out, string Error);

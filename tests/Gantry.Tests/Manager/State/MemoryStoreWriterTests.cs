@@ -1,3 +1,0 @@
-namespace Gantry.Tests.Manager.State;
-
-public sealed class MemoryStoreWriterTests() : StoreWriterContract(TestedBackend.Memory());

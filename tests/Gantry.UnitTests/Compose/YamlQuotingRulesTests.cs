@@ -1,0 +1,80 @@
+using System.Text.Json.Nodes;
+using Gantry.Compose.Writing;
+
+namespace Gantry.UnitTests.Compose;
+
+/// <summary>Tests that strings are quoted only where a parser could misread them.</summary>
+public sealed class YamlQuotingRulesTests
+{
+    [Theory]
+    [InlineData("/run")]
+    [InlineData("./data")]
+    [InlineData("10.200.0.5")]
+    [InlineData("10.200.0.0/16")]
+    [InlineData("-c")]
+    [InlineData("--config=/etc/a.yaml")]
+    [InlineData("_PRIVATE")]
+    [InlineData("a,b [c] {d} 'e' \"f\" |g#h")]
+    [InlineData("max_connections=20, 30#5")]
+    [InlineData("pg_isready -U $${USER} || exit 1")]
+    [InlineData("1m30s")]
+    [InlineData("3.2-alpine")]
+    public void Unambiguous_text_is_not_quoted(string text) => Assert.Equal($"key: {text}\n", Written(text));
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("1")]
+    [InlineData("-1")]
+    [InlineData("1e3")]
+    [InlineData("1.10")]
+    [InlineData("1.2.3")]
+    [InlineData("0x1F")]
+    [InlineData("0b11")]
+    [InlineData("0777")]
+    [InlineData("1_000")]
+    [InlineData("1,000")]
+    [InlineData("22:22")]
+    [InlineData("1000:1000")]
+    [InlineData("2020-01-01")]
+    [InlineData("2020-01-01T10:00:00Z")]
+    [InlineData("2020-01-01 10:00:00")]
+    [InlineData("Yes")]
+    [InlineData("OFF")]
+    [InlineData("n")]
+    [InlineData("true")]
+    [InlineData("Null")]
+    [InlineData("~")]
+    [InlineData("<<")]
+    [InlineData("=")]
+    [InlineData(".5")]
+    [InlineData(".inf")]
+    [InlineData("-.inf")]
+    [InlineData("-")]
+    [InlineData("--")]
+    [InlineData("---")]
+    [InlineData("- a")]
+    [InlineData("? a")]
+    [InlineData(":80")]
+    [InlineData("a: b")]
+    [InlineData("a #b")]
+    [InlineData("a:")]
+    [InlineData(" a")]
+    [InlineData("a ")]
+    [InlineData("*a")]
+    [InlineData("&a")]
+    [InlineData("!a")]
+    [InlineData("@a")]
+    [InlineData("`a`")]
+    [InlineData("%a")]
+    [InlineData("[a]")]
+    [InlineData("{a}")]
+    [InlineData("'a'")]
+    [InlineData("|")]
+    [InlineData("a\tb")]
+    [InlineData("a\nb")]
+    [InlineData("é")]
+    public void Ambiguous_text_is_quoted(string text) =>
+        Assert.StartsWith("key: \"", Written(text), StringComparison.Ordinal);
+
+    private static string Written(string text) => YamlWriter.Write(new JsonObject { ["key"] = text });
+}

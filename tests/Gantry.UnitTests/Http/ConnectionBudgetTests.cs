@@ -1,0 +1,240 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using System.Threading.Channels;
+using Gantry.Http;
+using Gantry.Testing;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Gantry.UnitTests.Http;
+
+/// <summary>
+/// Which clients of a real listener lose their connection. It counts the bytes of each body; requests for <c>/known</c>
+/// have credentials, and those for <c>/refused</c> are answered unread.
+/// </summary>
+public sealed class ConnectionBudgetTests : IAsyncLifetime
+{
+    private const int MaxConnections = 16;
+    private const int MaxBytes = 1 << 20;
+    private const int LargeBytes = MaxBytes * 2 / 5;
+
+    private readonly ManualTime _time = new();
+    private readonly Channel<bool> _accepted = Channel.CreateUnbounded<bool>();
+    private readonly Channel<long> _received = Channel.CreateUnbounded<long>();
+    private readonly List<TcpClient> _clients = [];
+    private WebApplication _app = null!;
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        var budget = new ConnectionBudget(MaxConnections, _time, NullLogger<ConnectionBudget>.Instance)
+        {
+            MaxBytes = MaxBytes,
+        };
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel =>
+            {
+                kestrel.Limits.MinRequestBodyDataRate = null;
+                kestrel.Limits.MaxRequestHeadersTotalSize = MaxBytes;
+                kestrel.Limits.RequestHeadersTimeout = kestrel.Limits.KeepAliveTimeout = TimeSpan.FromDays(1);
+                kestrel.Listen(IPAddress.Loopback, 0, listen => Listen(listen, HttpProtocols.Http1));
+                kestrel.Listen(IPAddress.Loopback, 0, listen => Listen(listen, HttpProtocols.Http2));
+            });
+        _app = builder.Build();
+        _app.Use(ConnectionBudget.ServeRequestAsync);
+        _app.Run(ServeAsync);
+        await _app.StartAsync(Ct);
+
+        void Listen(ListenOptions listen, HttpProtocols protocols)
+        {
+            listen.Protocols = protocols;
+            listen.Use(next => connection => budget.ServeConnectionAsync(connection, next));
+            listen.Use(next =>
+                connection =>
+                {
+                    _accepted.Writer.TryWrite(true);
+                    return next(connection);
+                }
+            );
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _clients.ForEach(client => client.Dispose());
+        await _app.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task The_oldest_unfinished_body_goes_first_and_smaller_or_known_clients_stay()
+    {
+        var known = await BeginUploadAsync("/known", 2 * MaxBytes);
+        var small = await BeginUploadAsync("/", 100);
+        var oldest = await BeginUploadAsync("/", LargeBytes);
+        await BeginUploadAsync("/", LargeBytes);
+
+        var newest = await BeginUploadAsync("/", LargeBytes);
+
+        Assert.Equal("", await ReadAsync(oldest));
+        foreach (var client in (TcpClient[])[known, small, newest])
+            Assert.StartsWith("HTTP/1.1 200", await FinishUploadAsync(client), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Unfinished_headers_count()
+    {
+        var clients = new List<TcpClient>();
+        for (var count = 0; count < 3; count++)
+            clients.Add(await SendAsync($"GET / HTTP/1.1\r\nX-Large: {new string('a', LargeBytes)}"));
+
+        Assert.Equal("", await await Task.WhenAny(clients.Select(ReadAsync)));
+    }
+
+    [Fact]
+    public async Task With_too_many_connections_the_oldest_goes_and_a_new_request_passes()
+    {
+        var known = await BeginUploadAsync("/known", 1);
+        var oldest = await SendAsync("");
+        for (var count = 0; count < MaxConnections; count++)
+            await SendAsync("");
+
+        var visitor = await SendAsync("GET / HTTP/1.1\r\nHost: a.test\r\nConnection: close\r\n\r\n");
+
+        Assert.Equal("", await ReadAsync(oldest));
+        Assert.StartsWith("HTTP/1.1 200", await ReadAsync(visitor), StringComparison.Ordinal);
+        Assert.StartsWith("HTTP/1.1 200", await FinishUploadAsync(known), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_client_can_send_a_large_body_that_is_refused_and_then_try_again()
+    {
+        var client = await SendAsync(
+            $"PUT /refused HTTP/1.1\r\nHost: a.test\r\nContent-Length: {4 * MaxBytes}\r\n\r\n{new string('a', 4 * MaxBytes)}"
+                + "GET / HTTP/1.1\r\nHost: a.test\r\nConnection: close\r\n\r\n"
+        );
+
+        Assert.Matches(@"(?s)\AHTTP/1.1 401.*HTTP/1.1 200", await ReadAsync(client));
+    }
+
+    [Fact]
+    public async Task On_a_shared_connection_only_the_requests_of_strangers_end()
+    {
+        using var http = new HttpClient
+        {
+            BaseAddress = new Uri(_app.Urls.Last()),
+            DefaultRequestVersion = HttpVersion.Version20,
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
+        var finish = new TaskCompletionSource();
+        var known = http.PostAsync("/known", new UnfinishedContent(2 * MaxBytes, finish.Task), Ct);
+        await WaitForBodyAsync(2 * MaxBytes);
+
+        var strangers = Enumerable
+            .Range(0, 3)
+            .Select(_ => http.PostAsync("/", new UnfinishedContent(LargeBytes, finish.Task), Ct))
+            .ToList();
+
+        await Assert.ThrowsAsync<HttpRequestException>(async () => await await Task.WhenAny(strangers));
+        finish.SetResult();
+        Assert.Equal(HttpStatusCode.OK, (await known).StatusCode);
+    }
+
+    private async Task ServeAsync(HttpContext http)
+    {
+        if (http.Request.Path == "/refused")
+        {
+            http.Response.StatusCode = StatusCodes.Status401Unauthorized;
+            return;
+        }
+
+        if (http.Request.Path == "/known")
+            ConnectionBudget.Exempt(http);
+        var buffer = new byte[4096];
+        long total = 0;
+        int count;
+        while ((count = await http.Request.Body.ReadAsync(buffer, http.RequestAborted)) > 0)
+            _received.Writer.TryWrite(total += count);
+    }
+
+    /// <summary>Sends a request without the last byte of its body, and waits until the server has read it.</summary>
+    private async Task<TcpClient> BeginUploadAsync(string path, int bytes)
+    {
+        var client = await SendAsync(
+            $"POST {path} HTTP/1.1\r\nHost: a.test\r\nConnection: close\r\nContent-Length: {bytes + 1}\r\n\r\n{new string('a', bytes)}"
+        );
+        await WaitForBodyAsync(bytes);
+        return client;
+    }
+
+    private async Task WaitForBodyAsync(int bytes)
+    {
+        while (await _received.Reader.ReadAsync(Ct) < bytes)
+            continue;
+    }
+
+    private static async Task<string> FinishUploadAsync(TcpClient client)
+    {
+        await client.GetStream().WriteAsync("a"u8.ToArray(), Ct);
+        return await ReadAsync(client);
+    }
+
+    /// <summary>Opens a connection, a second after the one before it.</summary>
+    private async Task<TcpClient> SendAsync(string text)
+    {
+        _time.Advance(TimeSpan.FromSeconds(1));
+        var client = new TcpClient();
+        _clients.Add(client);
+        await client.ConnectAsync(IPAddress.Loopback, new Uri(_app.Urls.First()).Port, Ct);
+        await _accepted.Reader.ReadAsync(Ct);
+        await client
+            .GetStream()
+            .WriteAsync(Encoding.ASCII.GetBytes(text), Ct)
+            .AsTask()
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return client;
+    }
+
+    /// <returns>All that the server sends; nothing if it resets the connection.</returns>
+    private static async Task<string> ReadAsync(TcpClient client)
+    {
+        try
+        {
+            using var reader = new StreamReader(client.GetStream());
+            return await reader.ReadToEndAsync(Ct);
+        }
+        catch (Exception ex) when (ex is IOException or InvalidOperationException)
+        {
+            return "";
+        }
+    }
+
+    private sealed class UnfinishedContent(int bytes, Task finish) : HttpContent
+    {
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+            throw new NotSupportedException();
+
+        protected override async Task SerializeToStreamAsync(
+            Stream stream,
+            TransportContext? context,
+            CancellationToken cancellationToken
+        )
+        {
+            await stream.WriteAsync(new byte[bytes], cancellationToken);
+            await stream.FlushAsync(cancellationToken);
+            await finish.WaitAsync(cancellationToken);
+        }
+
+        protected override bool TryComputeLength(out long length)
+        {
+            length = 0;
+            return false;
+        }
+    }
+}

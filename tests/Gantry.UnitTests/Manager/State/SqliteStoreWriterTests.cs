@@ -1,0 +1,3 @@
+namespace Gantry.UnitTests.Manager.State;
+
+public sealed class SqliteStoreWriterTests() : StoreWriterContract(TestedBackend.Sqlite());

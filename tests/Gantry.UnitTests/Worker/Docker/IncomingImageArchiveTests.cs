@@ -1,0 +1,36 @@
+using System.IO.Pipelines;
+using Gantry.Testing;
+using Gantry.Wire;
+using Gantry.Worker.Docker;
+
+namespace Gantry.UnitTests.Worker.Docker;
+
+public sealed class IncomingImageArchiveTests
+{
+    [Fact]
+    public async Task A_sender_may_take_minutes_to_begin_but_not_to_continue()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var (time, pipe, buffer) = (new ManualTime(), new Pipe(), new byte[1]);
+        await using var archive = new IncomingImageArchive(
+            pipe.Reader.AsStream(),
+            "db",
+            bytes: 2,
+            TimeSpan.FromSeconds(30),
+            _ => { },
+            time
+        )
+        {
+            Source = "another node",
+        };
+
+        var first = archive.ReadAsync(buffer, ct).AsTask();
+        time.Advance(TimeSpan.FromMinutes(2));
+        await pipe.Writer.WriteAsync(new byte[1], ct);
+        Assert.Equal(1, await first);
+
+        var second = archive.ReadAsync(buffer, ct).AsTask();
+        time.Advance(TimeSpan.FromSeconds(30));
+        await Assert.ThrowsAsync<WorkerConnectionException>(() => second);
+    }
+}
