@@ -1,4 +1,3 @@
-using System.IO.Pipelines;
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
@@ -25,8 +24,11 @@ internal sealed class BudgetedConnection(ConnectionContext context, ConnectionBu
     private long _headerBytes;
     private long _maxBodyBytes;
     private long _receivedBytes;
+    private long _totalBytes;
+    private long _unfinishedHeaderBytes;
+    private CountingPipeReader? _input;
 
-    /// <summary>The rest of a refused body, which the server reads without keeping it.</summary>
+    /// <summary>The rest of a body after an early response, which the server reads without keeping it.</summary>
     private long _discardedBytes;
     private long _since = time.GetTimestamp();
     private bool _isClosed;
@@ -46,8 +48,7 @@ internal sealed class BudgetedConnection(ConnectionContext context, ConnectionBu
     /// <summary>Starts to count the connection and its input.</summary>
     public void Open()
     {
-        var input = new CountingPipeReader(context.Transport.Input, CountReceived);
-        context.Transport = new Transport(input, context.Transport.Output);
+        _input = CountingPipeReader.Attach(context, received => CountReceived(received.Length));
         context.Features.Set(this);
         lock (_lock)
             UpdateUsage();
@@ -72,6 +73,7 @@ internal sealed class BudgetedConnection(ConnectionContext context, ConnectionBu
             _headerBytes += request.HeaderBytes;
             _maxBodyBytes += request.MaxBodyBytes;
             _discardedBytes = 0;
+            request.Start = _totalBytes - _receivedBytes;
             UpdateUsage();
         }
 
@@ -97,10 +99,13 @@ internal sealed class BudgetedConnection(ConnectionContext context, ConnectionBu
         {
             if (request.IsExempt)
                 _exemptRequests--;
-            else if (request.Http1BodyBytes is { } length)
-                _discardedBytes = Math.Max(0, length - _receivedBytes);
+            if (request.Http1BodyBytes is { } length)
+                _discardedBytes = Math.Max(0, length - (_totalBytes - request.Start));
             if (!TryRelease(request))
                 _receivedBytes = Math.Min(_receivedBytes, _maxBodyBytes);
+
+            // The next request may have arrived already.
+            _receivedBytes = Math.Max(_receivedBytes, _input!.UnconsumedBytes);
             if (_charged.Count == 0)
                 _since = time.GetTimestamp();
             UpdateUsage();
@@ -117,6 +122,18 @@ internal sealed class BudgetedConnection(ConnectionContext context, ConnectionBu
             _since = time.GetTimestamp();
             UpdateUsage();
         }
+    }
+
+    /// <param name="bytes">The most that an unfinished block of HTTP/2 headers can hold; 0 when it has ended.</param>
+    public void SetUnfinishedHeaders(long bytes)
+    {
+        lock (_lock)
+        {
+            _unfinishedHeaderBytes = bytes;
+            UpdateUsage();
+        }
+
+        budget.Enforce();
     }
 
     /// <summary>Closes the connection. If it has an exempt request, only its other requests end.</summary>
@@ -147,6 +164,7 @@ internal sealed class BudgetedConnection(ConnectionContext context, ConnectionBu
     {
         lock (_lock)
         {
+            _totalBytes += bytes;
             var discarded = Math.Min(bytes, _discardedBytes);
             _discardedBytes -= discarded;
             if (_receivedBytes == 0 && _charged.Count == 0)
@@ -170,7 +188,7 @@ internal sealed class BudgetedConnection(ConnectionContext context, ConnectionBu
 
     private void UpdateUsage()
     {
-        var heldBytes = _receivedBytes;
+        var heldBytes = _receivedBytes + _unfinishedHeaderBytes;
         if (_exemptRequests > 0)
         {
             _receivedBytes = Math.Min(_receivedBytes, _maxBodyBytes + MaxEarlyBytes);
@@ -182,8 +200,6 @@ internal sealed class BudgetedConnection(ConnectionContext context, ConnectionBu
         budget.Add(usage.Bytes - _usage.Bytes, usage.Connections - _usage.Connections);
         _usage = usage;
     }
-
-    private sealed record Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }
 
 /// <summary>What a connection is charged.</summary>

@@ -42,8 +42,11 @@ internal sealed class BudgetedRequest
 
     public long MaxBodyBytes { get; }
 
-    /// <summary>The announced length of an HTTP/1 body, which the server reads even if it refuses the request.</summary>
+    /// <summary>The announced length of an HTTP/1 body, which the server reads even after its response.</summary>
     public long? Http1BodyBytes { get; }
+
+    /// <summary>How many bytes the connection had received before this request.</summary>
+    public long Start { get; set; }
 
     /// <summary>Guarded by the connection's lock.</summary>
     public bool IsExempt { get; set; }

@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Http;
@@ -55,6 +56,22 @@ public sealed partial class ConnectionBudget(int maxConnections, TimeProvider ti
         {
             request?.End();
         }
+    }
+
+    /// <summary>
+    /// Charges unfinished headers on a connection of HTTP/2. Call it after TLS, on a server that allows large headers.
+    /// </summary>
+    public static void WatchHttp2Headers(ConnectionContext context, int maxHeaderBytes)
+    {
+        var connection = context.Features.GetRequiredFeature<BudgetedConnection>();
+        var watcher = new Http2HeaderWatcher();
+        CountingPipeReader.Attach(context, received =>
+        {
+            var wasInBlock = watcher.IsInBlock;
+            watcher.Read(received);
+            if (watcher.IsInBlock != wasInBlock)
+                connection.SetUnfinishedHeaders(watcher.IsInBlock ? maxHeaderBytes : 0);
+        });
     }
 
     /// <summary>The first middleware for connections.</summary>

@@ -1,14 +1,25 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
+using Microsoft.AspNetCore.Connections;
 
 namespace Gantry.Http;
 
 /// <summary>Reports each byte of a pipe once, when its reader first sees it.</summary>
-internal sealed class CountingPipeReader(PipeReader inner, Action<long> onReceived) : PipeReader
+internal sealed class CountingPipeReader(PipeReader inner, Action<ReadOnlySequence<byte>> onReceived) : PipeReader
 {
     private ReadOnlySequence<byte> _buffer;
-    private long _unconsumedBytes;
+
+    /// <summary>The bytes that the reader has seen and left in the pipe.</summary>
+    public long UnconsumedBytes { get; private set; }
+
+    /// <summary>Puts a new reader in place of the connection's input.</summary>
+    public static CountingPipeReader Attach(ConnectionContext connection, Action<ReadOnlySequence<byte>> onReceived)
+    {
+        var reader = new CountingPipeReader(connection.Transport.Input, onReceived);
+        connection.Transport = new Transport(reader, connection.Transport.Output);
+        return reader;
+    }
 
     public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default) =>
         CountAsync(inner.ReadAsync(cancellationToken));
@@ -25,7 +36,7 @@ internal sealed class CountingPipeReader(PipeReader inner, Action<long> onReceiv
 
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
     {
-        _unconsumedBytes = _buffer.IsEmpty ? 0 : _buffer.Slice(consumed).Length;
+        UnconsumedBytes = _buffer.IsEmpty ? 0 : _buffer.Slice(consumed).Length;
         _buffer = default;
         inner.AdvanceTo(consumed, examined);
     }
@@ -45,8 +56,9 @@ internal sealed class CountingPipeReader(PipeReader inner, Action<long> onReceiv
     private void Count(ReadOnlySequence<byte> buffer)
     {
         _buffer = buffer;
-        var received = buffer.Length - _unconsumedBytes;
-        if (received > 0)
-            onReceived(received);
+        if (buffer.Length > UnconsumedBytes)
+            onReceived(buffer.Slice(UnconsumedBytes));
     }
+
+    private sealed record Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
+using Gantry.Http;
 using Gantry.Model.Threading;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -57,6 +58,8 @@ internal sealed class CleartextHttp2Middleware
             return;
         }
 
+        if (isHttp2)
+            ConnectionBudget.WatchHttp2Headers(connection, _limits.MaxRequestHeadersTotalSize);
         await (isHttp2 ? _serveHttp2! : next)(connection);
     }
 

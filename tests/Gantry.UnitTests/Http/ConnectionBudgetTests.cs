@@ -60,6 +60,8 @@ public sealed class ConnectionBudgetTests : IAsyncLifetime
                 connection =>
                 {
                     _accepted.Writer.TryWrite(true);
+                    if (protocols == HttpProtocols.Http2)
+                        ConnectionBudget.WatchHttp2Headers(connection, LargeBytes);
                     return next(connection);
                 }
             );
@@ -98,6 +100,19 @@ public sealed class ConnectionBudgetTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_unfinished_block_of_HTTP2_headers_counts_with_the_size_that_it_may_reach()
+    {
+        // The preface, empty settings, and a HEADERS frame with ":method: GET" that lacks the flag END_HEADERS.
+        const string start =
+            "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\u0004\0\0\0\0\0\0\0\u0001\u0001\0\0\0\0\u0001\u0082";
+        var clients = new List<TcpClient>();
+        for (var count = 0; count < 3; count++)
+            clients.Add(await SendAsync(start, isHttp2: true));
+
+        await await Task.WhenAny(clients.Select(ReadAsync));
+    }
+
+    [Fact]
     public async Task With_too_many_connections_the_oldest_goes_and_a_new_request_passes()
     {
         var known = await BeginUploadAsync("/known", 1);
@@ -112,11 +127,13 @@ public sealed class ConnectionBudgetTests : IAsyncLifetime
         Assert.StartsWith("HTTP/1.1 200", await FinishUploadAsync(known), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_client_can_send_a_large_body_that_is_refused_and_then_try_again()
+    [Theory]
+    [InlineData("/refused")]
+    [InlineData("/known/refused")]
+    public async Task A_client_can_send_a_large_body_that_is_refused_and_then_try_again(string path)
     {
         var client = await SendAsync(
-            $"PUT /refused HTTP/1.1\r\nHost: a.test\r\nContent-Length: {4 * MaxBytes}\r\n\r\n{new string('a', 4 * MaxBytes)}"
+            $"PUT {path} HTTP/1.1\r\nHost: a.test\r\nContent-Length: {4 * MaxBytes}\r\n\r\n{new string('a', 4 * MaxBytes)}"
                 + "GET / HTTP/1.1\r\nHost: a.test\r\nConnection: close\r\n\r\n"
         );
 
@@ -148,14 +165,14 @@ public sealed class ConnectionBudgetTests : IAsyncLifetime
 
     private async Task ServeAsync(HttpContext http)
     {
-        if (http.Request.Path == "/refused")
+        if (http.Request.Path.StartsWithSegments("/known"))
+            ConnectionBudget.Exempt(http);
+        if (http.Request.Path.Value!.EndsWith("/refused", StringComparison.Ordinal))
         {
             http.Response.StatusCode = StatusCodes.Status401Unauthorized;
             return;
         }
 
-        if (http.Request.Path == "/known")
-            ConnectionBudget.Exempt(http);
         var buffer = new byte[4096];
         long total = 0;
         int count;
@@ -186,16 +203,16 @@ public sealed class ConnectionBudgetTests : IAsyncLifetime
     }
 
     /// <summary>Opens a connection, a second after the one before it.</summary>
-    private async Task<TcpClient> SendAsync(string text)
+    private async Task<TcpClient> SendAsync(string text, bool isHttp2 = false)
     {
         _time.Advance(TimeSpan.FromSeconds(1));
         var client = new TcpClient();
         _clients.Add(client);
-        await client.ConnectAsync(IPAddress.Loopback, new Uri(_app.Urls.First()).Port, Ct);
+        await client.ConnectAsync(IPAddress.Loopback, new Uri(_app.Urls.ElementAt(isHttp2 ? 1 : 0)).Port, Ct);
         await _accepted.Reader.ReadAsync(Ct);
         await client
             .GetStream()
-            .WriteAsync(Encoding.ASCII.GetBytes(text), Ct)
+            .WriteAsync(Encoding.Latin1.GetBytes(text), Ct)
             .AsTask()
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return client;
