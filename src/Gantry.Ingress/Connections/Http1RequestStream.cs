@@ -20,7 +20,7 @@ internal sealed partial class Http1RequestStream(Stream inner, TaskSocketStream 
     private readonly Lock _lock = new();
     private ResponseHeadRepairer _head;
     private object? _request;
-    private long _requestStart;
+    private StreamPosition _requestStart;
     private bool _isReused;
     private bool _awaitsResponse;
     private bool _isUnusable;
@@ -68,7 +68,7 @@ internal sealed partial class Http1RequestStream(Stream inner, TaskSocketStream 
             if (_isUnusable)
                 throw new UndeliveredRequestException(_isReused);
             _request = request;
-            _requestStart = socket.BytesWritten;
+            _requestStart = socket.Progress;
             _awaitsResponse = true;
         }
     }

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Gantry.Ingress.Connections;
@@ -10,13 +11,14 @@ namespace Gantry.Ingress.Connections;
 /// </summary>
 internal sealed class TaskSocketStream : NetworkStream
 {
-    // struct tcp_info of linux/tcp.h, up to tcpi_bytes_acked.
+    // struct tcp_info of linux/tcp.h, up to tcpi_bytes_received.
     private const int TcpInfoOption = 11;
-    private const int TcpInfoBytes = 128;
+    private const int TcpInfoBytes = 136;
     private const int RetransmitsOffset = 2;
     private const int ProbesOffset = 3;
     private const int LastAckMillisecondsOffset = 56;
     private const int BytesAckedOffset = 120;
+    private const int BytesReceivedOffset = 128;
 
     /// <summary>The time after which keep-alive gives up on an idle connection too.</summary>
     private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(30);
@@ -25,7 +27,8 @@ internal sealed class TaskSocketStream : NetworkStream
 
     private readonly CancellationTokenRegistration _retirement;
     private ITimer? _silenceCheck;
-    private volatile SocketError _writeError;
+    private long _bytesWritten;
+    private long _bytesRead;
 
     /// <param name="retired">Cancelled when the task leaves its route.</param>
     public TaskSocketStream(Socket socket, TimeProvider time, CancellationToken retired)
@@ -35,26 +38,35 @@ internal sealed class TaskSocketStream : NetworkStream
             null
         );
 
-    /// <summary>The number of bytes written so far, including those of a write that failed.</summary>
-    public long BytesWritten { get; private set; }
+    /// <summary>The bytes that have passed so far, including those of a write that failed.</summary>
+    public StreamPosition Progress => new(_bytesWritten, Volatile.Read(ref _bytesRead));
 
     /// <summary>Whether writes are dropped, because the task has closed the connection.</summary>
-    public bool IsClosedByTask => _writeError != SocketError.Success;
+    public bool IsClosedByTask { get; private set; }
 
     /// <summary>
-    /// Whether the task closed the connection before it received anything after this position. Call it when a read has
-    /// found the end, or a write was dropped. The packet that closes a connection in order acknowledges all that has
-    /// arrived. A reset proves nothing.
+    /// Whether the task closed the connection before it received anything that was written after this position. Call it
+    /// when a read has found the end, or a write was dropped. The packet that closes a connection in order acknowledges all
+    /// that has arrived. A reset proves nothing.
     /// </summary>
-    /// <param name="position">An earlier value of <see cref="BytesWritten"/>.</param>
-    public bool WasClosedBefore(long position)
+    public bool WasClosedBefore(StreamPosition position)
     {
         Span<byte> info = stackalloc byte[TcpInfoBytes];
-        if (_writeError == SocketError.ConnectionReset || !TryReadTcpInfo(info))
+        if (!TryReadTcpInfo(info))
             return false;
 
-        // The kernel counts the packet that opened the connection as one byte.
-        return MemoryMarshal.Read<long>(info[BytesAckedOffset..]) - 1 <= position;
+        // The kernel counts our packet that opened the connection as one byte, and so the task's that closes it.
+        var acknowledged = MemoryMarshal.Read<long>(info[BytesAckedOffset..]) - 1;
+        var received = MemoryMarshal.Read<long>(info[BytesReceivedOffset..]);
+        return received > position.Read && acknowledged <= position.Written;
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        var count = await base.ReadAsync(buffer, cancellationToken);
+        Interlocked.Add(ref _bytesRead, count);
+        return count;
     }
 
     public override async ValueTask WriteAsync(
@@ -66,15 +78,15 @@ internal sealed class TaskSocketStream : NetworkStream
             return;
         try
         {
-            BytesWritten += buffer.Length;
+            _bytesWritten += buffer.Length;
             await base.WriteAsync(buffer, cancellationToken);
         }
         catch (IOException ex)
             when (ex.InnerException
-                    is SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.Shutdown } error
+                    is SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.Shutdown }
             )
         {
-            _writeError = error.SocketErrorCode;
+            IsClosedByTask = true;
         }
     }
 
@@ -116,3 +128,6 @@ internal sealed class TaskSocketStream : NetworkStream
         }
     }
 }
+
+/// <summary>How many bytes have been written to a stream, and read from it.</summary>
+internal readonly record struct StreamPosition(long Written, long Read);

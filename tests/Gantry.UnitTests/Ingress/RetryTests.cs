@@ -137,6 +137,22 @@ public sealed class RetryTests : IAsyncLifetime
         await Assert.ThrowsAsync<UndeliveredRequestException>(() => connection.ReadAsync(new byte[1], Ct).AsTask());
     }
 
+    [Fact]
+    public async Task A_reset_does_not_prove_that_a_request_is_undelivered()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(listener.LocalEndpoint, Ct);
+        await using var connection = new TaskSocketStream(socket, new ManualTime(), CancellationToken.None);
+        var start = connection.Progress;
+
+        (await listener.AcceptSocketAsync(Ct)).Close(timeout: 0);
+
+        await Assert.ThrowsAsync<IOException>(() => connection.ReadAsync(new byte[1], Ct).AsTask());
+        Assert.False(connection.WasClosedBefore(start));
+    }
+
     [Theory]
     [InlineData("204 No Content")]
     [InlineData("205 Reset Content")]
