@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Gantry.Http;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Transport;
@@ -52,19 +53,24 @@ internal sealed class LeaderProxy(IHttpForwarder forwarder, HttpsManagerClient n
             return true;
 
         http.Response.Clear();
-        var canResend = http.Request.Body is not ReplayableBody body || body.TryRewind();
-        var wasNotSent =
-            http.GetForwarderErrorFeature()?.Exception is HttpRequestException
-            {
-                HttpRequestError: HttpRequestError.ConnectionError
-            };
-        if (canResend && (isRepeatable || wasNotSent || transformer.IsNotLeader))
+        var isInvalid = error is ForwarderError.RequestCreation or ForwarderError.RequestBodyClient;
+        if (!isInvalid && (isRepeatable || transformer.IsNotLeader || WasNotSent(http)) && TryRewindBody(http.Request))
             return false;
-        await ProblemResponseMiddleware.WriteAsync(http, ApiProblemFactory.CreateLeaderChanged().Problem);
+        var failure = isInvalid
+            ? ApiProblemFactory.CreateInvalidRequest("The request is incomplete or invalid.")
+            : ApiProblemFactory.CreateLeaderChanged();
+        await ProblemResponseMiddleware.WriteAsync(http, failure.Problem);
         return true;
     }
 
     public void Dispose() => _pool?.Dispose();
+
+    private static bool WasNotSent(HttpContext http) =>
+        http.GetForwarderErrorFeature()?.Exception
+            is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError };
+
+    private static bool TryRewindBody(HttpRequest request) =>
+        request.Body is not ReplayableBody body || body.TryRewind();
 
     /// <summary>
     /// Lets the body pass as it arrives, with a copy of a short one for the next leader. Only the leader can check
@@ -104,7 +110,11 @@ internal sealed class LeaderProxy(IHttpForwarder forwarder, HttpsManagerClient n
                 return _pool;
             _pool?.Dispose();
             _poolKey = (credentials, leader.Replaced);
-            return _pool = new HttpMessageInvoker(node.Dialer.CreateHandler(credentials));
+
+            // Kestrel accepts headers in UTF-8. By default, the handler would fail at each attempt to send them.
+            var handler = node.Dialer.CreateHandler(credentials);
+            handler.RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8;
+            return _pool = new HttpMessageInvoker(handler);
         }
     }
 
