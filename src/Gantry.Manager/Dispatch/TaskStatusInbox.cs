@@ -1,3 +1,4 @@
+using System.Net;
 using System.Threading.Channels;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Orchestration.Volumes;
@@ -198,11 +199,20 @@ internal sealed partial class TaskStatusInbox(
                 EngineWarnings =
                     observed.EngineWarnings.Count > 0 ? observed.EngineWarnings : task.Observed.EngineWarnings,
                 LocalFolders = observed.LocalFolders ?? task.Observed.LocalFolders,
+                Addresses = FilterAddresses(observed.Addresses),
             },
         };
         next = RestartRecorder.Apply(task, next, now);
         return next is { HasEnded: true, EndedAt: null } ? next with { EndedAt = now } : next;
     }
+
+    // The addresses go into the rules and the DNS of all nodes, and into exported files. One node must not break those.
+    private static IReadOnlyList<TaskAddress> FilterAddresses(IReadOnlyList<TaskAddress> reported) =>
+        reported.All(IsValid) ? reported : [.. reported.Where(IsValid)];
+
+    private static bool IsValid(TaskAddress address) =>
+        IPAddress.TryParse(address.Address, out _)
+        && address.Address.All(c => char.IsAsciiHexDigit(c) || c is '.' or ':');
 
     // The first worker that has the image determines what the tag stands for; from then on all nodes use this image.
     private static void Pin(Transaction tx, ServiceTask task, ObservedTaskStatus observed)

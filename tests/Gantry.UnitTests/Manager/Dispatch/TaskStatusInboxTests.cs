@@ -39,6 +39,17 @@ public sealed class TaskStatusInboxTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Only_IP_addresses_are_stored_as_the_addresses_of_a_task()
+    {
+        var task = await _rig.AddTaskAsync(1, _rig.Here);
+        TaskAddress[] addresses = [new("front", "10.128.0.2"), new("front", "a name"), new("front", "fe80::1%eth0")];
+
+        await _rig.ReportAsync((_rig.Here, task, Now(task, TaskState.Running) with { Addresses = addresses }));
+
+        Assert.Equal([addresses[0]], _rig.Store.Current.Find(task.Id)!.Observed.Addresses);
+    }
+
+    [Fact]
     public async Task An_engine_warning_is_recorded_once_per_node_and_revision()
     {
         var (first, second, elsewhere) = (
