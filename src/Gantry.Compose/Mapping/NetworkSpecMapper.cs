@@ -13,7 +13,7 @@ internal static class NetworkSpecMapper
         {
             ["attachable"] = static (d, v) => d.Value = d.Value with { Attachable = v.ReadBool() ?? false },
             ["driver"] = static (d, v) => d.Value = d.Value with { Driver = v.ReadOptionalString() ?? d.Value.Driver },
-            ["driver_opts"] = static (d, v) => d.Value = d.Value with { Options = v.ReadStringMap() },
+            ["driver_opts"] = static (d, v) => d.Value = d.Value with { Options = ReadOptions(v) },
             ["enable_ipv4"] = static (_, v) => CheckIpv4(v),
             ["enable_ipv6"] = static (d, v) => d.Value = d.Value with { EnableIpv6 = v.ReadBool() ?? false },
             ["external"] = static (d, v) => d.Value = d.Value with { External = v.ReadBool() ?? false },
@@ -67,5 +67,18 @@ internal static class NetworkSpecMapper
                 $"{value.Path} is false, but DNS and published ports in Gantry's networks need IPv4.",
                 "Remove `enable_ipv4: false`. With `enable_ipv6: true`, containers get both IPv4 and IPv6 addresses."
             );
+    }
+
+    // Each node writes the names of its bridges into its firewall rules.
+    private static IReadOnlyDictionary<string, string> ReadOptions(YamlValue value)
+    {
+        var options = value.ReadStringMap();
+        if (options.TryGetValue("com.docker.network.bridge.name", out var name) && name.AsSpan().ContainsAny("\"\\*"))
+            value.ReportError(
+                "bad_name",
+                $"{value.Path} names the bridge {ComposeProblemCollector.Quote(name)}, which a firewall rule cannot match.",
+                "Use a name without quotes, backslashes and stars."
+            );
+        return options;
     }
 }

@@ -194,6 +194,7 @@ public sealed class ConsistencyTests
     [InlineData("networks: {a: {enable_ipv4: false}}", "unsupported_value")]
     [InlineData("networks: {a: {name: 'a b'}}", "bad_name")]
     [InlineData("volumes: {a: {name: 'a-{{.Task.ID}}'}}", "unsupported_template")]
+    [InlineData("networks: {a: {driver_opts: {com.docker.network.bridge.name: 'br*'}}}", "bad_name")]
     [InlineData("volumes: {'-a': }", "bad_name")]
     [InlineData("secrets: {a: }", "no_source")]
     [InlineData("secrets: {a: {labels: [b=c]}}", "no_source")]
