@@ -13,6 +13,9 @@ internal static class CaddyfileWriter
 {
     private const char Indent = '\t';
 
+    /// <summary>Caddy replaces these before it reads the file, even inside quotes, and nothing escapes them.</summary>
+    private const string EnvironmentPlaceholder = "{$";
+
     /// <param name="resolver">The node's DNS server for host processes. Null: Caddy knows only the tasks that are ready now.</param>
     public static string Write(IReadOnlyList<IngressRouteItem> routes, IPEndPoint? resolver = null)
     {
@@ -33,32 +36,63 @@ internal static class CaddyfileWriter
                         $"# The certificate {tls} is stored in the cluster. Add your own copy of it here: tls CERT KEY\n"
                     );
 
-            // The longest path first, as in the cluster.
-            foreach (
-                var route in site.OrderByDescending(r => r.Route.Length).ThenBy(r => r.Route, StringComparer.Ordinal)
-            )
-                AddRoute(text, route, route.Route[site.Key.Length..].TrimEnd('/'), resolver);
+            if (site.All(route => CanWrite(route.Options)))
+                AddRoutes(text, site, resolver);
+            else
+                text.Append(Indent).Append("respond \"The routes of this host cannot be exported.\" 503\n");
             text.Append("}\n\n");
         }
 
         return text.ToString();
     }
 
-    /// <returns>A warning that names the routes that answer 403; null if there are none.</returns>
-    public static string? DescribeRefusedRoutes(IReadOnlyList<IngressRouteItem> routes) =>
-        routes.Where(route => route.Options.RestrictsAccess()).Select(route => route.Route).ToList() is [_, ..] refused
-            ? $"The Caddyfile answers 403 for {string.Join(", ", refused)}, because basic_auth, forward_auth, allow and deny are not exported. Send these requests to Gantry's ingress."
-            : null;
+    /// <returns>A warning that names the routes that do not reach their tasks; null if there are none.</returns>
+    public static string? DescribeRefusedRoutes(IReadOnlyList<IngressRouteItem> routes)
+    {
+        var guarded = routes.Where(route => route.Options.RestrictsAccess()).Select(route => route.Route).ToList();
+        var unwritable = routes.Where(route => !CanWrite(route.Options)).Select(route => route.Route).ToList();
+        List<string> warnings = [];
+        if (guarded.Count > 0)
+            warnings.Add(
+                $"The Caddyfile answers 403 for {string.Join(", ", guarded)}, because basic_auth, forward_auth, allow and deny are not exported. Send these requests to Gantry's ingress."
+            );
+        if (unwritable.Count > 0)
+            warnings.Add(
+                $"The Caddyfile answers 503 for the hosts of {string.Join(", ", unwritable)}, because Caddy would misread a text with '{EnvironmentPlaceholder}' or the name of a header. Change it, or send these requests to Gantry's ingress."
+            );
+        return warnings.Count > 0 ? string.Join(' ', warnings) : null;
+    }
+
+    // Deployers write these texts, and Caddy runs on a node.
+    private static bool CanWrite(IngressRoute route)
+    {
+        var headers = route.RequestHeaders.Concat(route.ResponseHeaders).ToList();
+        string?[] texts =
+        [
+            route.Maintenance,
+            route.RedirectTo,
+            route.BackendTls?.ServerName,
+            .. route.Paths,
+            .. headers.Select(header => header.Value),
+        ];
+        return headers.TrueForAll(header => char.IsAsciiLetter(header.Key[0]) && IsWord(header.Key))
+            && !texts.Any(text => text?.Contains(EnvironmentPlaceholder, StringComparison.Ordinal) == true);
+    }
+
+    // The longest path first, as in the cluster.
+    private static void AddRoutes(StringBuilder text, IGrouping<string, IngressRouteItem> site, IPEndPoint? resolver)
+    {
+        foreach (var route in site.OrderByDescending(r => r.Route.Length).ThenBy(r => r.Route, StringComparer.Ordinal))
+            AddRoute(text, route, route.Route[site.Key.Length..].TrimEnd('/'), resolver);
+    }
 
     private static void AddRoute(StringBuilder text, IngressRouteItem item, string path, IPEndPoint? resolver)
     {
         var options = item.Options;
         text.Append(Indent).Append($"# {item.Service}\n");
+        var below = options.Paths.Contains($"{path}*") ? $"{path}*" : $"{path}/*";
         if (path.Length > 0)
-            text.Append(Indent)
-                .Append(
-                    $"@{ToMatcherName(path)} path {path} {path}{(options.Paths.Contains($"{path}*") ? "" : "/")}*\n"
-                );
+            text.Append(Indent).Append($"@{ToMatcherName(path)} path {ToToken(path)} {ToToken(below)}\n");
         text.Append(Indent).Append(path.Length > 0 ? $"handle @{ToMatcherName(path)} {{\n" : "handle {\n");
         foreach (var line in BuildDirectives(options, path).Concat(BuildHandler(item, options, resolver)))
             text.Append(Indent).Append(Indent).Append(line).Append('\n');
@@ -94,7 +128,7 @@ internal static class CaddyfileWriter
         foreach (var (name, value) in options.ResponseHeaders)
             yield return value.Length > 0 ? $"header {name} {Quote(value)}" : $"header -{name}";
         if (options.StripsPrefix && path.Length > 0)
-            yield return $"uri strip_prefix {path}";
+            yield return $"uri strip_prefix {ToToken(path)}";
     }
 
     private static List<string> BuildHandler(IngressRouteItem item, IngressRoute options, IPEndPoint? resolver)
@@ -153,12 +187,27 @@ internal static class CaddyfileWriter
         if (options.Maintenance is { } text)
             return $"respond {Quote(text)} 503";
         if (options.RedirectTo is { } to)
-            return $"redir {to}{(new Uri(to).AbsolutePath == "/" && !to.EndsWith('/') ? "{uri}" : "")} {(options.IsPermanent ? 308 : 307)}";
+        {
+            var rest = new Uri(to).AbsolutePath == "/" && !to.EndsWith('/') ? "{uri}" : "";
+            var target = IsWord(to) ? to + rest : $"{Quote(to)[..^1]}{rest}\"";
+            return $"redir {target} {(options.IsPermanent ? 308 : 307)}";
+        }
+
         return item.Backends.Count == 0 ? $"respond {Quote($"Service {item.Service} has no ready task.")} 503" : null;
     }
 
     private static string ToMatcherName(string path) =>
-        string.Concat(path.Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_'));
+        string.Concat(
+            path.Select(c =>
+                char.IsAsciiLetterOrDigit(c) ? $"{c}"
+                : c == '/' ? "_"
+                : $"-{(int)c:x}-"
+            )
+        );
+
+    private static bool IsWord(string text) => text.All(c => char.IsAsciiLetterOrDigit(c) || "-_.~/:*".Contains(c));
+
+    private static string ToToken(string text) => IsWord(text) ? text : Quote(text);
 
     private static string Quote(string text) =>
         $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).Replace("{", "\\{", StringComparison.Ordinal)}\"";

@@ -42,6 +42,39 @@ public sealed class CaddyfileTests
     }
 
     [Fact]
+    public void A_host_with_a_text_that_Caddy_would_expand_is_left_out_and_named()
+    {
+        IngressRoute[] routes =
+        [
+            new(80) { Maintenance = "{$HOME}" },
+            new(80) { RedirectTo = "https://a.test/{$HOME}" },
+            new(80) { Paths = ["/{$HOME}"] },
+            new(80) { ResponseHeaders = new Dictionary<string, string> { ["X"] = "{$HOME}" } },
+            new(80) { RequestHeaders = new Dictionary<string, string> { ["*HOME"] = "a" } },
+        ];
+
+        Assert.All(routes, route =>
+        {
+            IngressRouteItem[] items = [new("app.test/", "shop_web", false, route, ["10.0.0.2:80"])];
+            Assert.DoesNotContain("HOME", CaddyfileWriter.Write(items), StringComparison.Ordinal);
+            Assert.Contains("app.test/", CaddyfileWriter.DescribeRefusedRoutes(items), StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
+    public void Each_path_is_one_token_and_has_its_own_matcher()
+    {
+        var text = CaddyfileWriter.Write([
+            new("app.test/a-b", "shop_web", false, new(80) { RedirectTo = "https://a.test/b c" }, []),
+            new("app.test/a`b", "shop_web", false, new(80), []),
+        ]);
+
+        Assert.Contains("@_a-2d-b path /a-b /a-b/*", text, StringComparison.Ordinal);
+        Assert.Contains("@_a-60-b path \"/a`b\" \"/a`b/*\"", text, StringComparison.Ordinal);
+        Assert.Contains("redir \"https://a.test/b c\" 307", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Routes_of_a_host_are_one_site_and_the_longest_path_is_first() =>
         Assert.Equal(
             """
