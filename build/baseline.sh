@@ -1,18 +1,23 @@
-# Sourced by ./dev: the earlier build that some benchmarks run beside the current one, and that a test upgrades.
+# Sourced by ./dev: the earlier builds that some benchmarks run beside the current one, and that a test upgrades.
 
-baseline_commit=1dc70cc6
-baseline_users='summary|ingress|backup|log-search|log-update|fifty-nodes|upgrade'
+# Each commit, with the benchmarks and long runs whose targets refer to it.
+declare -A baseline_users=(
+  [1dc70cc6]='backup|log-search|log-update|fifty-nodes|upgrade|summary'
+  [a920529f]='ingress|strangers|summary'
+)
 
-# prepare_baseline [NAME...]: builds it once, if one of these benchmarks or long runs needs it. That takes about ten minutes.
+# prepare_baseline [NAME...]: builds each commit once, if one of these needs it. That takes about ten minutes for each.
 prepare_baseline() {
-  [ $# = 0 ] || [[ " $* " =~ \ ($baseline_users)\  ]] || return 0
-  export BASELINE_BINARY="$cache/baseline/$baseline_commit/gantry"
-  [ ! -x "$BASELINE_BINARY" ] || return 0
-  say "building $baseline_commit, to compare with it"
-  local checkout="$cache/baseline/checkout"
-  rm -rf "$checkout"
-  git clone --quiet --no-checkout . "$checkout"
-  git -C "$checkout" checkout --quiet "$baseline_commit"
-  (cd "$checkout" && publish_binary "$(dirname "$BASELINE_BINARY")" "$own_arch" -p:BuildWebUi=false -p:RunAnalyzers=false)
-  rm -rf "$checkout"
+  local commit checkout="$cache/baseline/checkout"
+  export BASELINE_FOLDER="$cache/baseline"
+  for commit in "${!baseline_users[@]}"; do
+    [ $# = 0 ] || [[ " $* " =~ \ (${baseline_users[$commit]})\  ]] || continue
+    [ ! -x "$BASELINE_FOLDER/$commit/gantry" ] || continue
+    say "building $commit, to compare with it"
+    rm -rf "$checkout"
+    git clone --quiet --no-checkout . "$checkout"
+    git -C "$checkout" checkout --quiet "$commit"
+    (cd "$checkout" && publish_binary "$BASELINE_FOLDER/$commit" "$own_arch" -p:BuildWebUi=false -p:RunAnalyzers=false)
+    rm -rf "$checkout"
+  done
 }

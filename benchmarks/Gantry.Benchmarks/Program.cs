@@ -12,6 +12,7 @@ Benchmark[] summary =
     FailoverSpeed.Benchmark,
     DatabaseRestartSpeed.Benchmark,
     IngressSpeed.Benchmark,
+    StrangerMemory.Benchmark,
     DnsSpeed.Benchmark,
     RegistrySpeed.Benchmark,
     CostAtRest.Benchmark,

@@ -91,7 +91,7 @@ internal static class BackupSpeed
                 0.03
             ),
             Create(
-                $"its pause ({pause:0.00} s), over the whole second backup of {BenchmarkRun.BaselineName} ({baseline:0.0} s)",
+                $"its pause ({pause:0.00} s), over the whole second backup of {GantryBinary.BaselineCommit} ({baseline:0.0} s)",
                 pause / baseline,
                 0.02
             ),

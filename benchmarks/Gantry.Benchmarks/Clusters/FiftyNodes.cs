@@ -31,13 +31,13 @@ internal static class FiftyNodes
         return
         [
             new Figure(
-                $"CPU of Gantry at rest for each node ({ours.Percent:0.00} % of a core), over {BenchmarkRun.BaselineName} ({baseline.Percent:0.00} %)",
+                $"CPU of Gantry at rest for each node ({ours.Percent:0.00} % of a core), over {GantryBinary.BaselineCommit} ({baseline.Percent:0.00} %)",
                 ours.Percent / baseline.Percent,
                 "×",
                 Target.AtMost(0.4)
             ),
             new Figure(
-                $"a global service ({ours.Seconds:0} s), over {BenchmarkRun.BaselineName} ({baseline.Seconds:0} s)",
+                $"a global service ({ours.Seconds:0} s), over {GantryBinary.BaselineCommit} ({baseline.Seconds:0} s)",
                 ours.Seconds / baseline.Seconds,
                 "×",
                 Target.AtMost(0.5)

@@ -31,7 +31,7 @@ internal static class KeptLogSpeed
         return
         [
             new Figure(
-                $"--grep in 300 MB of kept logs ({kept:0.00} s), over 'gantry logs | grep' of {BenchmarkRun.BaselineName} ({piped:0.0} s)",
+                $"--grep in 300 MB of kept logs ({kept:0.00} s), over 'gantry logs | grep' of {GantryBinary.BaselineCommit} ({piped:0.0} s)",
                 kept / piped,
                 "×",
                 Target.AtMost(0.1)
@@ -60,7 +60,7 @@ internal static class KeptLogSpeed
         return
         [
             new Figure(
-                $"an update of tasks with 30 MB of log each ({ours:0.0} s), over {BenchmarkRun.BaselineName} ({baseline:0.0} s)",
+                $"an update of tasks with 30 MB of log each ({ours:0.0} s), over {GantryBinary.BaselineCommit} ({baseline:0.0} s)",
                 ours / baseline,
                 "×",
                 Target.AtMost(1.1)

@@ -2,7 +2,6 @@ using System.Globalization;
 using Gantry.Compose;
 using Gantry.Compose.Reading;
 using Gantry.Model.Stacks;
-using Gantry.Testing.Compose;
 using Gantry.UnitTests.Compose;
 
 namespace Gantry.Benchmarks.Compose;

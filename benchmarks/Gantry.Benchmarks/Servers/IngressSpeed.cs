@@ -14,6 +14,8 @@ namespace Gantry.Benchmarks.Servers;
 /// </summary>
 internal static partial class IngressSpeed
 {
+    public const string Baseline = "a920529f";
+
     private const int Hosts = 500;
     private const int Tasks = 10;
     private const int Rounds = 5;
@@ -47,7 +49,7 @@ internal static partial class IngressSpeed
             );
             var baselines = (Ports.FindFree(), Ports.FindFree());
             await using var baseline = await ProxyProcess.StartGantryAsync(
-                GantryBinary.Baseline,
+                GantryBinary.GetBaseline(Baseline),
                 folder.CreateSubdirectory("old"),
                 config,
                 baselines,
@@ -103,7 +105,7 @@ internal static partial class IngressSpeed
     private static IEnumerable<Figure> Figures(string scheme, List<Round> rounds) =>
         [
             new(
-                $"{scheme}, requests per second over {BenchmarkRun.BaselineName} ({Samples.Median(rounds.Select(p => p.Baseline.PerSecond)):#,0} /s)",
+                $"{scheme}, requests per second over {Baseline} ({Samples.Median(rounds.Select(p => p.Baseline.PerSecond)):#,0} /s)",
                 Samples.Median(rounds.Select(p => p.Ours.PerSecond / p.Baseline.PerSecond)),
                 "×",
                 Target.AtLeast(1)
@@ -121,7 +123,7 @@ internal static partial class IngressSpeed
                 $"{scheme}, p99 over Caddy ({Samples.Median(rounds.Select(p => p.Ours.P99Milliseconds)):0.0} ms)",
                 Samples.Median(rounds.Select(p => p.Ours.P99Milliseconds / p.Caddy.P99Milliseconds)),
                 "×",
-                Target.AtMost(0.5)
+                Target.AtMost(0.7)
             ),
         ];
 

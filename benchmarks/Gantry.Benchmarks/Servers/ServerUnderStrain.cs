@@ -1,4 +1,3 @@
-using System.Globalization;
 using Gantry.Client.Routes;
 using Gantry.Testing.Docker;
 
@@ -22,7 +21,7 @@ internal static class ServerUnderStrain
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
         await using var server = await BenchServer.StartAsync(run, ct);
-        var peak = ReadMegabytes(server, "VmHWM");
+        var peak = ProcessMemory.ReadMegabytes(server.ProcessId, "VmHWM");
         await HostTool.TryRunAsync(
             ct,
             "sh",
@@ -32,9 +31,9 @@ internal static class ServerUnderStrain
               curl -s -o /dev/null --unix-socket {server.SocketPath} -T - -H 'Content-Type: application/json' http://localhost/v1/stacks/large
             """
         );
-        var forRequest = ReadMegabytes(server, "VmHWM") - peak;
+        var forRequest = ProcessMemory.ReadMegabytes(server.ProcessId, "VmHWM") - peak;
 
-        var before = ReadMegabytes(server, "RssAnon");
+        var before = ProcessMemory.ReadMegabytes(server.ProcessId, "RssAnon");
         await server.DeployAsync(Stack, Burst, ct);
         await server.WaitUntilAsync(
             async token =>
@@ -44,12 +43,12 @@ internal static class ServerUnderStrain
                 ),
             ct
         );
-        var taken = ReadMegabytes(server, "RssAnon") - before;
+        var taken = ProcessMemory.ReadMegabytes(server.ProcessId, "RssAnon") - before;
         await Task.Delay(IdleInterval, run.Time, ct);
-        var keptIdle = ReadMegabytes(server, "RssAnon") - before;
+        var keptIdle = ProcessMemory.ReadMegabytes(server.ProcessId, "RssAnon") - before;
         await server.RemoveAsync(Stack, ct);
         await Task.Delay(IdleInterval, run.Time, ct);
-        var keptEmpty = ReadMegabytes(server, "RssAnon") - before;
+        var keptEmpty = ProcessMemory.ReadMegabytes(server.ProcessId, "RssAnon") - before;
 
         using var watch = await server.Http.GetAsync(
             TaskApi.List.WithQuery("watch", true).Path,
@@ -64,15 +63,5 @@ internal static class ServerUnderStrain
             new Figure("the same after their removal", keptEmpty / taken, "×", Target.AtMost(0.33)),
             new Figure("from SIGTERM to the exit, with an open watch", stop[0].TotalSeconds, "s", Target.AtMost(2)),
         ];
-    }
-
-    private static double ReadMegabytes(BenchServer server, string field)
-    {
-        var line = File.ReadLines($"/proc/{server.ProcessId}/status")
-            .Single(l => l.StartsWith($"{field}:", StringComparison.Ordinal));
-        return long.Parse(
-                line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[1],
-                CultureInfo.InvariantCulture
-            ) / 1024.0;
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Net;
 using Gantry.Host.Files;
 using Gantry.Model.Ingress;
@@ -143,6 +144,17 @@ internal sealed class ProxyProcess : IAsyncDisposable
 
         return started;
     }
+
+    /// <summary>Returns the ID of the process that serves the requests of Gantry's ingress.</summary>
+    public int FindChild() =>
+        int.Parse(
+            string.Concat(
+                Directory
+                    .GetDirectories($"/proc/{_process.Id}/task")
+                    .Select(task => File.ReadAllText($"{task}/children"))
+            ),
+            CultureInfo.InvariantCulture
+        );
 
     public async ValueTask DisposeAsync()
     {

@@ -1,12 +1,11 @@
 using Gantry.Cli.Output;
 using Gantry.Host.Files;
-using Gantry.SystemTests.Data;
 using Gantry.SystemTests.Labs;
 using Gantry.SystemTests.Testing;
 
 namespace Gantry.SystemTests.Setup;
 
-/// <summary><c>gantry cluster init</c> on a bad day, through a real sshd. <see cref="Shop.TutorialTests"/> has the good one.</summary>
+/// <summary><c>gantry cluster init</c> on a bad day, through a real sshd. <see cref="Data.TutorialTests"/> has the good one.</summary>
 public sealed class ClusterInitTests
 {
     // The laptop reaches the machines at these addresses. The machines neither have them nor reach them, or anything else.

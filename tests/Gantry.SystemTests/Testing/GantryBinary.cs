@@ -8,6 +8,8 @@ namespace Gantry.SystemTests.Testing;
 /// </summary>
 internal static class GantryBinary
 {
+    public const string BaselineCommit = "1dc70cc6";
+
     private static readonly AsyncLocal<string?> Other = new();
 
     private static readonly string Default = Environment.GetEnvironmentVariable("GANTRY_BINARY")
@@ -17,14 +19,21 @@ internal static class GantryBinary
 
     public static string Path => Other.Value ?? Default;
 
-    /// <summary>The binary of the earlier commit that build/baseline.sh builds.</summary>
-    public static string Baseline =>
-        Environment.GetEnvironmentVariable("BASELINE_BINARY")
-        ?? throw new InvalidOperationException("BASELINE_BINARY is not set. Add this run to build/baseline.sh.");
+    /// <summary>The earlier build that a test upgrades, and that most benchmarks compare with.</summary>
+    public static string Baseline => GetBaseline(BaselineCommit);
 
     /// <summary>Whether this is a JIT-compiled build instead of the published native binary.</summary>
     public static bool IsDebugBuild { get; } =
         File.Exists(System.IO.Path.ChangeExtension(Path, ".dll")) || File.Exists(Path + ".dll");
+
+    /// <summary>Returns the binary of an earlier commit that build/baseline.sh builds.</summary>
+    public static string GetBaseline(string commit)
+    {
+        var path = $"{Environment.GetEnvironmentVariable("BASELINE_FOLDER")}/{commit}/gantry";
+        return File.Exists(path)
+            ? path
+            : throw new InvalidOperationException($"{commit} is not built. Add this run to build/baseline.sh.");
+    }
 
     /// <summary>Makes the nodes and the commands that the work starts run another binary.</summary>
     public static async Task<T> UseAsync<T>(string path, Func<Task<T>> work)
