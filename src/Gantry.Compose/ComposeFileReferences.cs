@@ -16,7 +16,7 @@ namespace Gantry.Compose;
 /// <param name="Variables">
 /// Names to look up in the environment and <c>.env</c>; unset ones are left out of the bundle. Sorted.
 /// </param>
-/// <param name="Files">Env files, label files, seccomp profiles and the files of <c>extends</c>, in the order of the
+/// <param name="Files">Env files, label files, seccomp profiles, certificates and the files of <c>extends</c>, in the order of the
 /// text. Files of <c>extends</c> have needs of their own: <see cref="CollectFromBase"/>.</param>
 /// <param name="Includes">
 /// The includes, in file order. Use <see cref="CollectFromInclude"/> to find the references of each.
@@ -138,7 +138,7 @@ public sealed record ComposeFileReferences(
                 services
                     .Entries.Select(e => e.Value)
                     .OfType<YamlNode.Mapping>()
-                    .SelectMany(s => FindProfiles(s, interpolation))
+                    .SelectMany(s => FindProfiles(s, interpolation).Concat(FindCertificates(s, interpolation)))
             );
     }
 
@@ -190,6 +190,25 @@ public sealed record ComposeFileReferences(
                 .Select(p => new ReferencedFile(p, true, ReferencedFileKind.SeccompProfile))
             : [];
 
+    private static IEnumerable<ReferencedFile> FindCertificates(
+        YamlNode.Mapping service,
+        InterpolationStage interpolation
+    )
+    {
+        if ((service["x-gantry"] as YamlNode.Mapping)?["ingress"] is not { } ingress)
+            yield break;
+        var routes = ingress is YamlNode.Sequence list ? list.Items : [ingress];
+        foreach (var route in routes.OfType<YamlNode.Mapping>())
+        {
+            if (
+                (route["backend_tls"] as YamlNode.Mapping)?["ca"] is { } declared
+                && interpolation.Expand(declared) is YamlNode.Scalar ca
+                && BackendTlsMapper.IsPath(ca.Text)
+            )
+                yield return new ReferencedFile(ca.Text, true, ReferencedFileKind.Certificate);
+        }
+    }
+
     private static IEnumerable<ReferencedFile> FindBaseFile(YamlNode.Mapping service, InterpolationStage interpolation)
     {
         if (
@@ -217,6 +236,9 @@ public enum ReferencedFileKind
 
     /// <summary>A file that <c>security_opt</c> refers to.</summary>
     SeccompProfile,
+
+    /// <summary>A file that <c>backend_tls.ca</c> of a route refers to.</summary>
+    Certificate,
 
     /// <summary>A file that <c>extends</c> refers to.</summary>
     Compose,

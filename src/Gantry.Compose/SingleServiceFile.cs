@@ -125,7 +125,6 @@ public sealed class SingleServiceFile
                 .. ListSources(section),
                 .. GetMap("x-gantry.secret_env").Select(variable => $"{variable.Value}"),
                 .. GetList("x-gantry.ingress").Select(route => $"{route?["basic_auth"]}"),
-                .. GetList("x-gantry.ingress").Select(route => $"{route?["backend_tls"]?["ca"]}"),
             ],
             _ => ListSources(section),
         };

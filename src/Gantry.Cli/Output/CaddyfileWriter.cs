@@ -167,16 +167,16 @@ internal static class CaddyfileWriter
         yield return "}";
         foreach (var (name, value) in options.RequestHeaders)
             yield return value.Length > 0 ? $"header_up {name} {Quote(value)}" : $"header_up -{name}";
-        if (options.BackendTls is not { } tls)
+        if (options.GetProtocol().Tls is not { } tls)
             yield break;
 
         yield return "transport http {";
         yield return $"{Indent}tls";
-        yield return $"{Indent}tls_server_name {Quote(options.GetBackendServerName())}";
+        yield return $"{Indent}tls_server_name {Quote(tls.ServerName!)}";
         if (tls.SkipsVerification)
             yield return $"{Indent}tls_insecure_skip_verify";
         if (tls.Ca is not null)
-            yield return $"{Indent}# The CA is stored in the cluster. Add your own copy of it here: tls_trusted_ca_certs FILE";
+            yield return $"{Indent}# Add the file of backend_tls.ca here: tls_trusted_ca_certs FILE";
         yield return "}";
     }
 

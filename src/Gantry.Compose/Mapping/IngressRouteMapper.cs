@@ -10,8 +10,6 @@ namespace Gantry.Compose.Mapping;
 /// <summary>Maps <c>x-gantry.ingress</c> of a service: a host alone, or routes.</summary>
 internal static class IngressRouteMapper
 {
-    public const string Https = "https";
-
     public static readonly Dictionary<string, LoadBalancingPolicy> Policies = new()
     {
         ["round_robin"] = LoadBalancingPolicy.RoundRobin,
@@ -27,7 +25,7 @@ internal static class IngressRouteMapper
     {
         ["http"] = false,
         ["h2c"] = true,
-        [Https] = false,
+        [BackendTlsMapper.Https] = false,
     };
 
     public static readonly Dictionary<char, TimeSpan> Periods = new()
@@ -72,16 +70,6 @@ internal static class IngressRouteMapper
         }
     );
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<BackendTlsPolicy>> BackendTlsTable = new(
-        "services.*.x-gantry.ingress[].backend_tls",
-        new Dictionary<string, Action<ImmutableRecordBuilder<BackendTlsPolicy>, YamlValue>>
-        {
-            ["ca"] = static (d, v) => d.Value = d.Value with { Ca = v.ReadNonEmptyString() },
-            ["server_name"] = static (d, v) => d.Value = d.Value with { ServerName = v.ReadNonEmptyString() },
-            ["verify"] = static (d, v) => d.Value = d.Value with { SkipsVerification = v.ReadBool() is false },
-        }
-    );
-
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<IngressRoute>> TimeoutsTable = new(
         "services.*.x-gantry.ingress[].timeouts",
         new Dictionary<string, Action<ImmutableRecordBuilder<IngressRoute>, YamlValue>>
@@ -97,7 +85,7 @@ internal static class IngressRouteMapper
         new Dictionary<string, Action<ImmutableRecordBuilder<IngressRoute>, YamlValue>>
         {
             ["allow"] = static (d, v) => d.Value = d.Value with { Allow = [.. ReadRanges(v)] },
-            ["backend_tls"] = static (d, v) => d.Value = d.Value with { BackendTls = ReadBackendTls(v) },
+            ["backend_tls"] = static (d, v) => d.Value = d.Value with { BackendTls = BackendTlsMapper.Read(v) },
             ["basic_auth"] = static (d, v) => d.Value = d.Value with { BasicAuth = v.ReadNonEmptyString() },
             ["basic_auth_users"] = static (d, v) => d.Value = d.Value with { BasicAuthUsers = ReadUsers(v) },
             ["compress"] = static (d, v) => d.Value = d.Value with { Compresses = v.ReadBool() ?? false },
@@ -155,7 +143,7 @@ internal static class IngressRouteMapper
                 );
             if (builder.Value is { RateBurst: > 0, RateLimit: null })
                 item.ReportError("no_effect", $"{item.Path} has rate_burst without rate_limit.", "Add `rate_limit:`.");
-            ValidateProtocol(item, builder.Value);
+            builder.Value = BackendTlsMapper.Complete(item, builder.Value, service.Scope.Bundle);
             service.Ingress.Add((builder.Value, item));
         }
     }
@@ -206,35 +194,11 @@ internal static class IngressRouteMapper
         {
             Port = route.Port == 0 ? port : route.Port,
             BasicAuth = GetFullSecretName(route.BasicAuth, service),
-            BackendTls = route.BackendTls is { } tls ? tls with { Ca = GetFullSecretName(tls.Ca, service) } : null,
         };
 
     // Secrets of the stack are known by their names in the file.
     private static string? GetFullSecretName(string? name, ServiceDeclaration service) =>
         name is not null && service.Scope.DeclaredSecrets.TryGetValue(name, out var declared) ? declared.Name : name;
-
-    // Most containers have a certificate that nobody trusts, so every request would fail with a default.
-    private static void ValidateProtocol(YamlValue item, IngressRoute route)
-    {
-        var isHttps = item.Node is YamlNode.Mapping mapping && mapping["protocol"] is YamlNode.Scalar { Text: Https };
-        if (isHttps && route.BackendTls is null)
-            item.ReportError(
-                "bad_tls",
-                $"{item.Path} has `protocol: https`, but does not say how to verify the container's certificate.",
-                "Add `backend_tls: {ca: SECRET}`, or `backend_tls: {verify: false}` to accept any certificate."
-            );
-        if (!isHttps && route.BackendTls is not null)
-            item.ReportError("no_effect", $"{item.Path} has backend_tls without HTTPS.", "Add `protocol: https`.");
-    }
-
-    private static BackendTlsPolicy ReadBackendTls(YamlValue value)
-    {
-        var builder = new ImmutableRecordBuilder<BackendTlsPolicy>(new BackendTlsPolicy());
-        BackendTlsTable.Read(value, builder);
-        if (builder.Value is { Ca: not null, SkipsVerification: true })
-            value.ReportError("conflict", $"{value.Path} has both ca and `verify: false`.", "Remove one of them.");
-        return builder.Value;
-    }
 
     private static IEnumerable<string> ReadHosts(YamlValue value)
     {

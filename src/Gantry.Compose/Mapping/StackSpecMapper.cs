@@ -228,7 +228,7 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         services.SelectMany(s =>
             s.Container.Secrets.Select(g => g.Source)
                 .Concat(s.Build?.Secrets.Select(b => b.Source) ?? [])
-                .Concat(s.Ingress.SelectMany(r => r.GetSecretNames()))
+                .Concat(s.Ingress.Select(r => r.BasicAuth).OfType<string>())
         );
 
     private static List<T> FilterUsed<T>(IEnumerable<T> declared, Func<T, string> getName, IEnumerable<string> sources)

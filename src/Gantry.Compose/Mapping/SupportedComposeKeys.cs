@@ -45,7 +45,7 @@ internal static class SupportedComposeKeys
         StandbyPolicyMapper.Table,
         ImageUpdatePolicyMapper.Table,
         IngressRouteMapper.Table,
-        IngressRouteMapper.BackendTlsTable,
+        BackendTlsMapper.Table,
         IngressRouteMapper.ForwardAuthTable,
         IngressRouteMapper.HeadersTable,
         IngressRouteMapper.HealthTable,

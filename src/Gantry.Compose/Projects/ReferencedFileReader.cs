@@ -149,6 +149,7 @@ internal sealed class ReferencedFileReader(
             ReferencedFileKind.EnvFile => "env file",
             ReferencedFileKind.LabelFile => "label file",
             ReferencedFileKind.SeccompProfile => "seccomp profile",
+            ReferencedFileKind.Certificate => "certificate",
             ReferencedFileKind.Compose => "compose file",
             _ => throw new ArgumentOutOfRangeException(nameof(kind)),
         };

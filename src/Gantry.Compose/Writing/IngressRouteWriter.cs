@@ -18,7 +18,7 @@ internal static class IngressRouteWriter
 
     private static JsonObject AddAccessRules(JsonObject tree, IngressRoute route, StackSpec stack) =>
         tree.Add("allow", route.Allow.Count > 0, () => WriteTexts(route.Allow))
-            .Add("backend_tls", route.BackendTls is not null, () => ToJson(route.BackendTls!, stack))
+            .Add("backend_tls", route.BackendTls is not null, () => ToJson(route.BackendTls!))
             .Add("basic_auth", route.BasicAuth is not null, () => WriteSecretName(route.BasicAuth!, stack))
             .Add("basic_auth_users", route.BasicAuthUsers is not null, () => WriteTexts(route.BasicAuthUsers!))
             .Add("compress", route.Compresses, () => true)
@@ -51,7 +51,7 @@ internal static class IngressRouteWriter
                 IngressRouteMapper.Policies.First(p => p.Value == route.Policy).Key
             )
             .Add("protocol", route.IsH2c, () => "h2c")
-            .Add("protocol", route.BackendTls is not null, () => IngressRouteMapper.Https)
+            .Add("protocol", route.BackendTls is not null, () => BackendTlsMapper.Https)
             .Add("redirect", route.RedirectTo is not null, () => WriteText(route.RedirectTo!))
             .Add("redirect_permanent", route.IsPermanent, () => true)
             .Add("redirect_regex", route.RedirectRegex is not null, () => ToJson(route.RedirectRegex!))
@@ -62,9 +62,9 @@ internal static class IngressRouteWriter
             .Add("timeouts", timeouts.Count > 0, () => timeouts);
     }
 
-    private static JsonObject ToJson(BackendTlsPolicy tls, StackSpec stack) =>
+    private static JsonObject ToJson(BackendTlsPolicy tls) =>
         new JsonObject()
-            .Add("ca", tls.Ca is not null, () => WriteSecretName(tls.Ca!, stack))
+            .Add("ca", tls.Ca is not null, () => WriteText(tls.Ca!))
             .Add("server_name", tls.ServerName is not null, () => WriteText(tls.ServerName!))
             .Add("verify", tls.Ca is null, () => !tls.SkipsVerification);
 

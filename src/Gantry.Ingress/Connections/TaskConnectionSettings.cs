@@ -18,7 +18,4 @@ internal sealed record TaskConnectionSettings(string Address, int Port)
 
     /// <summary>Null for plain text. Its server name is always set.</summary>
     public BackendTlsPolicy? Tls { get; init; }
-
-    /// <summary>The value of the secret <see cref="BackendTlsPolicy.Ca"/>; null while it has not arrived.</summary>
-    public string? CaPem { get; init; }
 }

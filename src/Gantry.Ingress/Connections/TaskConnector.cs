@@ -1,6 +1,5 @@
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gantry.Model.Threading;
 
@@ -103,15 +102,7 @@ internal sealed class TaskConnector(
             return trust;
 
         trust.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        try
-        {
-            trust.CustomTrustStore.ImportFromPem(settings.CaPem);
-        }
-        catch (CryptographicException)
-        {
-            // No certificate is trusted then. The access log has the reason for each failed request.
-        }
-
+        trust.CustomTrustStore.ImportFromPem(settings.Tls.Ca);
         return trust;
     }
 

@@ -13,7 +13,6 @@ internal sealed class IngressRouteTableBuilder(TimeProvider time) : IDisposable
     private readonly CarriedItems<(string Address, int Port), VisitorCounters> _counters = new();
     private readonly CarriedItems<(Destination, HealthCheckRequest), DestinationHealthCheck> _healthChecks = new();
     private readonly CarriedItems<string, RouteAccessCheck> _accessChecks = new();
-    private readonly CarriedItems<string, string?> _authorities = new();
     private readonly CarriedItems<string, HtpasswdFile> _passwordFiles = new();
 
     public IngressRouteTable Build(IngressConfig config)
@@ -26,7 +25,6 @@ internal sealed class IngressRouteTableBuilder(TimeProvider time) : IDisposable
         _healthChecks.RemoveUnused().ForEach(check => check.Dispose());
         _accessChecks.RemoveUnused().ForEach(check => check.Dispose());
         _counters.RemoveUnused();
-        _authorities.RemoveUnused();
         _passwordFiles.RemoveUnused();
         return new IngressRouteTable([.. routes]);
     }
@@ -48,7 +46,7 @@ internal sealed class IngressRouteTableBuilder(TimeProvider time) : IDisposable
     private ServiceRoute BuildRoute(IngressConfig config, IngressBackendService service, IngressRoute route)
     {
         var tasks = service
-            .Backends.Select(address => GetOrAddDestination(CreateSettings(config, service, route, address)))
+            .Backends.Select(address => GetOrAddDestination(CreateSettings(service, route, address)))
             .ToList();
         var upstream = new Upstream(service.FullName, tasks)
         {
@@ -62,8 +60,7 @@ internal sealed class IngressRouteTableBuilder(TimeProvider time) : IDisposable
         };
     }
 
-    private TaskConnectionSettings CreateSettings(
-        IngressConfig config,
+    private static TaskConnectionSettings CreateSettings(
         IngressBackendService service,
         IngressRoute route,
         string address
@@ -71,25 +68,12 @@ internal sealed class IngressRouteTableBuilder(TimeProvider time) : IDisposable
     {
         var protocol = service.GetProtocol(address, route);
         var timeout = route.GetConnectTimeout();
-        var settings = new TaskConnectionSettings(address, service.GetPort(address, route))
+        return new TaskConnectionSettings(address, service.GetPort(address, route))
         {
             Timeout = timeout < TaskConnectionSettings.MaxTimeout ? timeout : TaskConnectionSettings.MaxTimeout,
             IsH2c = protocol.IsH2c,
+            Tls = protocol.Tls,
         };
-        if (protocol.Tls is not { } tls)
-            return settings;
-        return settings with
-        {
-            Tls = tls with { ServerName = tls.ServerName ?? route.GetBackendServerName() },
-            CaPem = tls.Ca is null ? null : GetOrAddAuthority(config, tls.Ca),
-        };
-    }
-
-    // The old tasks of an update may need a CA that the configuration no longer has.
-    private string? GetOrAddAuthority(IngressConfig config, string secret)
-    {
-        var current = FindSecretText(config, secret);
-        return _authorities.GetOrAdd(secret, () => current, known => current is null || known == current);
     }
 
     private Destination GetOrAddDestination(TaskConnectionSettings settings)
@@ -137,5 +121,5 @@ internal sealed class IngressRouteTableBuilder(TimeProvider time) : IDisposable
     }
 
     private static string? FindSecretText(IngressConfig config, string name) =>
-        config.Secrets.FirstOrDefault(secret => secret.Secret == name)?.Text;
+        config.Passwords.FirstOrDefault(secret => secret.Secret == name)?.Text;
 }

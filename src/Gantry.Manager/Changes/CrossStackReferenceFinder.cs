@@ -28,7 +28,7 @@ internal static class CrossStackReferenceFinder
             .. FindNetworks(state, stack),
             .. FindVolumes(state, stack),
             .. stack.Services.SelectMany(service => FindGrants(state, stack.Name, service)),
-            .. stack.Services.SelectMany(service => FindRouteSecrets(state, stack.Name, service)),
+            .. stack.Services.SelectMany(service => FindPasswordFiles(state, stack.Name, service)),
             .. stack.Services.SelectMany(service =>
                 service.Container.GetImages().SelectMany(image => InspectImage(stack.Name, service.Name, image))
             ),
@@ -105,13 +105,13 @@ internal static class CrossStackReferenceFinder
         }
     }
 
-    private static IEnumerable<Privilege> FindRouteSecrets(Snapshot state, string stack, ServiceSpec service)
+    private static IEnumerable<Privilege> FindPasswordFiles(Snapshot state, string stack, ServiceSpec service)
     {
-        foreach (var (key, secret) in service.Ingress.SelectMany(route => route.GetSecrets()))
+        foreach (var secret in service.Ingress.Select(route => route.BasicAuth).OfType<string>())
         {
             if (!BelongsTo(state, stack, SecretKind.Secret, secret))
                 yield return Privilege.Create(
-                    $"services.{service.Name}.x-gantry.ingress.{key}: {secret}",
+                    $"services.{service.Name}.x-gantry.ingress.basic_auth: {secret}",
                     PrivilegeField.ExternalSecrets,
                     secret
                 );

@@ -3,7 +3,10 @@ namespace Gantry.Model.Ingress;
 /// <summary>How the ingress verifies the certificate of a container that speaks HTTPS (<c>backend_tls</c>).</summary>
 public sealed record BackendTlsPolicy
 {
-    /// <summary>Full name of a secret with the trusted certificates, in PEM format. Null: those that the node trusts.</summary>
+    /// <summary>
+    /// The trusted certificates, in PEM format. They are part of the revision, so old tasks and a rollback keep theirs.
+    /// Null: those that the node trusts.
+    /// </summary>
     public string? Ca { get; init; }
 
     /// <summary>The name that the certificate must have. Null: the route's first exact host, or <c>localhost</c>.</summary>

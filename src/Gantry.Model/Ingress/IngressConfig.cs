@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Ingress;
 
@@ -14,9 +13,8 @@ public sealed record IngressConfig(IReadOnlyList<IngressBackendService> Services
         init => field = value ?? [];
     } = [];
 
-    /// <summary>The secrets that routes use. Nodes of earlier versions know them as passwords.</summary>
-    [JsonPropertyName("passwords")]
-    public IReadOnlyList<IngressSecret> Secrets
+    /// <summary>The secrets with passwords that routes ask for.</summary>
+    public IReadOnlyList<IngressBasicAuthSecret> Passwords
     {
         get;
         init => field = value ?? [];
@@ -116,15 +114,15 @@ public sealed record IngressCertificate(string Name, int Version, IReadOnlyList<
     public string? Pem { get; init; }
 }
 
-/// <summary>The version of a secret that a route uses.</summary>
+/// <summary>The secret version that holds the passwords for basic authentication.</summary>
 /// <param name="Secret">Full name.</param>
-public sealed record IngressSecret(string Secret, int Version)
+public sealed record IngressBasicAuthSecret(string Secret, int Version)
 {
     /// <inheritdoc cref="IngressCertificate.Fingerprint"/>
     public string? Fingerprint { get; init; }
 
     /// <summary>
-    /// Lines as written by <c>htpasswd</c>, or certificates. Null in the manager's message: the worker requests it separately.
+    /// Lines as written by <c>htpasswd</c>. Null in the manager's message: the worker requests it separately.
     /// </summary>
     public string? Text { get; init; }
 }

@@ -162,24 +162,20 @@ public sealed record IngressRoute(int Port)
 
     public TimeSpan GetConnectTimeout() => ConnectTimeout > TimeSpan.Zero ? ConnectTimeout : DefaultConnectTimeout;
 
-    public BackendProtocol GetProtocol() => new(IsH2c, BackendTls);
+    /// <summary>Returns what the tasks speak, with the default of the server name filled in.</summary>
+    public BackendProtocol GetProtocol() =>
+        new(
+            IsH2c,
+            BackendTls is { ServerName: null }
+                ? BackendTls with
+                {
+                    ServerName = FindExactHost() ?? "localhost",
+                }
+                : BackendTls
+        );
 
     /// <returns>The first host that is no wildcard; null if there is none.</returns>
     public string? FindExactHost() => Hosts.FirstOrDefault(host => !IngressHostNameNormalizer.IsWildcard(host));
-
-    /// <summary>Returns the name that the certificate of a task must have.</summary>
-    public string GetBackendServerName() => BackendTls?.ServerName ?? FindExactHost() ?? "localhost";
-
-    /// <summary>Returns the full name of each secret that the route uses, with its key in a compose file.</summary>
-    public IEnumerable<(string Key, string Name)> GetSecrets()
-    {
-        if (BasicAuth is not null)
-            yield return ("basic_auth", BasicAuth);
-        if (BackendTls?.Ca is { } ca)
-            yield return ("backend_tls.ca", ca);
-    }
-
-    public IEnumerable<string> GetSecretNames() => GetSecrets().Select(secret => secret.Name);
 
     public bool NeedsPassword() => BasicAuth is not null || BasicAuthUsers is not null;
 

@@ -6,7 +6,7 @@ using Gantry.Wire;
 namespace Gantry.Worker.Ingress;
 
 /// <summary>
-/// Adds private keys and secrets, which the manager sends only on request, to a configuration. They stay in memory.
+/// Adds private keys and passwords, which the manager sends only on request, to a configuration. They stay in memory.
 /// </summary>
 internal sealed class IngressSecretResolver(Func<SecretKind, string, int, CancellationToken, Task<SecretValue?>> fetch)
 {
@@ -30,15 +30,15 @@ internal sealed class IngressSecretResolver(Func<SecretKind, string, int, Cancel
                     ),
                 }
             );
-        var secrets = new List<IngressSecret>();
-        foreach (var secret in config.Secrets)
-            secrets.Add(
+        var passwords = new List<IngressBasicAuthSecret>();
+        foreach (var secret in config.Passwords)
+            passwords.Add(
                 secret with
                 {
                     Text = await ResolveValue(SecretKind.Secret, secret.Secret, secret.Version, secret.Fingerprint),
                 }
             );
-        return (config with { Certificates = certificates, Secrets = secrets }, missing);
+        return (config with { Certificates = certificates, Passwords = passwords }, missing);
 
         async Task<string?> ResolveValue(SecretKind kind, string name, int version, string? fingerprint)
         {

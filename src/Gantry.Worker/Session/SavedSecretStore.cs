@@ -102,7 +102,12 @@ internal sealed class SavedSecretStore(
                 c.Version,
                 c.Fingerprint
             )),
-            .. _ingress.Secrets.Select(p => new SavedSecretKey(SecretKind.Secret, p.Secret, p.Version, p.Fingerprint)),
+            .. _ingress.Passwords.Select(p => new SavedSecretKey(
+                SecretKind.Secret,
+                p.Secret,
+                p.Version,
+                p.Fingerprint
+            )),
         ];
 
     private async Task<bool> TrySaveAsync(HashSet<SavedSecretKey> wanted, CancellationToken ct)

@@ -514,12 +514,12 @@ internal static class ComposeKeyRows
         ),
         (
             "services.*.x-gantry.ingress[].backend_tls.ca",
-            "x-gantry: {ingress: {protocol: https, backend_tls: {ca: web_ca}, port: 81}}",
-            "\"ca\":\"web_ca\""
+            "x-gantry: {ingress: {protocol: https, backend_tls: {ca: ca.pem}, port: 81}}",
+            "\"ca\":\"-----BEGIN"
         ),
         (
             "services.*.x-gantry.ingress[].backend_tls.server_name",
-            "x-gantry: {ingress: {protocol: https, backend_tls: {ca: web_ca, server_name: localhost}, port: 81}}",
+            "x-gantry: {ingress: {protocol: https, backend_tls: {verify: true, server_name: localhost}, port: 81}}",
             "\"serverName\":\"localhost\""
         ),
         (

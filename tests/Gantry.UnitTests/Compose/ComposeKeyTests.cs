@@ -1,6 +1,7 @@
 using Gantry.Compose;
 using Gantry.Compose.Mapping;
 using Gantry.Model.Stacks;
+using Gantry.Testing;
 using Gantry.Testing.Compose;
 using Gantry.Wire;
 
@@ -73,6 +74,7 @@ public sealed class ComposeKeyTests
                 Files =
                 [
                     new BundleFile("web.env", "FROM_FILE=1\n"),
+                    new BundleFile("ca.pem", TestCertificate.Create("web.test").Chain),
                     new BundleFile("raw.env", "RAW=\"$X\"\n"),
                     new BundleFile("base/base.yaml", "services: {b: {image: b, user: from-base}}"),
                     new BundleFile(

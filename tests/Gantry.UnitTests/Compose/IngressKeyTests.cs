@@ -1,3 +1,5 @@
+using Gantry.Compose;
+using Gantry.Testing;
 using Gantry.Testing.Compose;
 using Gantry.Wire;
 
@@ -76,9 +78,33 @@ public sealed class IngressKeyTests
             p.Code == code && p.Message.Contains(named, StringComparison.Ordinal)
         );
 
+    [Fact]
+    public void The_CA_of_a_route_is_read_from_its_file_without_the_key_beside_it()
+    {
+        var certificate = TestCertificate.Create("web.test");
+        var bundle = ComposeText.Bundle(
+            "services: {web: {image: a, x-gantry: {ingress: {port: 443, protocol: https, backend_tls: {ca: ./ca.pem}}}}}"
+        ) with
+        {
+            Files = [new("ca.pem", $"{certificate.Key}\n{certificate.Chain}")],
+        };
+
+        var stack = ComposeReader.Read("shop", bundle).AssertAccepted();
+
+        Assert.Equal(certificate.Chain, stack.Services[0].Ingress[0].BackendTls!.Ca);
+        Assert.EndsWith(
+            "ca.pem",
+            Assert
+                .Single(ComposeFileReferences.Collect(bundle.ComposeFiles, new Dictionary<string, string>()).Files)
+                .Path,
+            StringComparison.Ordinal
+        );
+    }
+
     [Theory]
     [InlineData("x-gantry: {ingress: {port: 80, tls: internal}}", "bad_tls")]
     [InlineData("x-gantry: {ingress: {port: 80, protocol: https}}", "bad_tls")]
+    [InlineData("x-gantry: {ingress: {port: 80, protocol: https, backend_tls: {ca: missing.pem}}}", "bad_tls")]
     [InlineData("x-gantry: {ingress: {port: 80, backend_tls: {verify: false}}}", "no_effect")]
     [InlineData("x-gantry: {ingress: {port: 80, protocol: https, backend_tls: {ca: a, verify: false}}}", "conflict")]
     [InlineData("x-gantry: {ingress: {port: 80, rate_limit: 10/d}}", "bad_rate")]

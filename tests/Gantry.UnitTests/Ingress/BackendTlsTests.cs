@@ -38,8 +38,6 @@ public sealed class BackendTlsTests : IAsyncLifetime
     [InlineData("own", "shop.test", "web.test", "200 https HTTP/1.1")]
     [InlineData("own", "shop.test", null, "502")]
     [InlineData("other", "web.test", null, "502")]
-    [InlineData("damaged", "web.test", null, "502")]
-    [InlineData("missing", "web.test", null, "502")]
     [InlineData(null, "web.test", null, "502")]
     public async Task The_certificate_must_have_the_name_and_come_from_the_CA(
         string? ca,
@@ -48,7 +46,13 @@ public sealed class BackendTlsTests : IAsyncLifetime
         string expected
     )
     {
-        var answer = await PostAsync(new BackendTlsPolicy { Ca = ca, ServerName = serverName }, host, "text/plain");
+        var signer = ca == "own" ? Certificate : TestCertificate.Create("web.test");
+
+        var answer = await PostAsync(
+            new BackendTlsPolicy { Ca = ca is null ? null : signer.Chain, ServerName = serverName },
+            host,
+            "text/plain"
+        );
 
         Assert.StartsWith(expected, answer, StringComparison.Ordinal);
     }
@@ -65,15 +69,7 @@ public sealed class BackendTlsTests : IAsyncLifetime
     private async Task<string> PostAsync(BackendTlsPolicy tls, string host, string contentType)
     {
         var route = new IngressRoute(new Uri(_task.Urls.First()).Port) { Hosts = [host], BackendTls = tls };
-        var config = new IngressConfig([new IngressBackendService("shop", "web", [route], [Address])])
-        {
-            Secrets =
-            [
-                new("own", 1) { Text = Certificate.Chain },
-                new("other", 1) { Text = TestCertificate.Create("web.test").Chain },
-                new("damaged", 1) { Text = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----" },
-            ],
-        };
+        var config = new IngressConfig([new IngressBackendService("shop", "web", [route], [Address])]);
         var handler = IngressTestHost.CreateHandler(_ingress);
         handler.Use(_tables.Build(config), config);
         _ingress.Run(handler.HandleAsync);

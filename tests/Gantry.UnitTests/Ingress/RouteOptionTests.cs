@@ -82,7 +82,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
     {
         var config = CreateConfig(_route with { BasicAuth = "users" }, First) with
         {
-            Secrets = [new("users", 1) { Text = hasSecret ? "ann:{SHA}kGByAB793z4R5tK1eC9Hd/4Dhzk=" : null }],
+            Passwords = [new("users", 1) { Text = hasSecret ? "ann:{SHA}kGByAB793z4R5tK1eC9Hd/4Dhzk=" : null }],
         };
         _handler.Use(_tables.Build(config), config);
 

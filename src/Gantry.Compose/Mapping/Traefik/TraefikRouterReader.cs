@@ -116,7 +116,7 @@ internal sealed class TraefikRouterReader(ServiceSpec service, TraefikLabels lab
             {
                 Problem = "the container port is not set to a number in loadbalancer.server.port or `expose:`",
             };
-        if (scheme is IngressRouteMapper.Https)
+        if (scheme is BackendTlsMapper.Https)
             return router with { Problem = "the scheme 'https' needs `protocol: https` and `backend_tls`" };
         if (scheme is not ("http" or "h2c"))
             return router with

@@ -20,30 +20,16 @@ internal static class IngressRouteValidator
             yield return $"The route {group.Key} is defined more than once, by {string.Join(" and ", group.Select(s => $"'{s.Service}'").Distinct())}. Keep only one of these routes.";
         foreach (var (service, route) in routes)
         {
-            foreach (
-                var problem in ValidateTls(state, service, route).Concat(ValidateSecrets(state, stack, service, route))
-            )
+            foreach (var problem in ValidateTls(state, service, route))
                 yield return problem;
-        }
-    }
-
-    private static IEnumerable<string> ValidateSecrets(
-        Snapshot state,
-        StackSpec stack,
-        string service,
-        IngressRoute route
-    )
-    {
-        foreach (var (key, secret) in route.GetSecrets())
-        {
-            var source = secret == route.BasicAuth ? "htpasswd -nB NAME" : "cat ca.pem";
-            if (stack.Secrets.Any(s => s.Name == secret && s.Driver is not null))
-                yield return $"Service '{service}' uses the secret '{secret}' for {key}, but it has a driver, and plug-ins give values only to tasks. Declare it with 'file', 'environment' or 'external'.";
+            if (stack.Secrets.Any(s => s.Name == route.BasicAuth && s.Driver is not null))
+                yield return $"Service '{service}' uses the secret '{route.BasicAuth}' for basic_auth, but it has a driver, and plug-ins give values only to tasks. Declare it with 'file', 'environment' or 'external'.";
             else if (
-                state.FindSecret(SecretKind.Secret, secret) is null
+                route.BasicAuth is { } secret
+                && state.FindSecret(SecretKind.Secret, secret) is null
                 && !stack.Secrets.Any(s => s.Name == secret && !s.External)
             )
-                yield return $"Service '{service}' needs the secret '{secret}' for {key}, which does not exist. Store it with: {source} | gantry secret set {secret}";
+                yield return $"Service '{service}' needs the secret '{secret}' for basic_auth, which does not exist. Store it with: htpasswd -nB NAME | gantry secret set {secret}";
         }
     }
 

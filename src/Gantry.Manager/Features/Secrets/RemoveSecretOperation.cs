@@ -33,7 +33,7 @@ internal sealed class RemoveSecretOperation(StateStore store, TimeProvider time)
             throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         var users = tx.State.FindDeclaredServices(service =>
             service.Container.GetGrants(kind).Any(mount => mount.Source == name)
-            || (kind == SecretKind.Secret && service.Ingress.Any(route => route.GetSecretNames().Contains(name)))
+            || (kind == SecretKind.Secret && service.Ingress.Any(route => route.BasicAuth == name))
         );
         if (users.Count > 0)
             throw ApiProblemFactory.CreateRefused(

@@ -64,7 +64,7 @@ internal static class SecretVersionSelector
     public static bool IsUsed(StackSpec stack, SecretKind kind, string name) =>
         stack.Services.Any(s =>
             s.Container.GetGrants(kind).Any(g => g.Source == name)
-            || (kind == SecretKind.Secret && s.Ingress.Any(r => r.GetSecretNames().Contains(name)))
+            || (kind == SecretKind.Secret && s.Ingress.Any(r => r.BasicAuth == name))
         );
 
     /// <summary>Stores the values that are new, and removes old versions that no service can return to.</summary>

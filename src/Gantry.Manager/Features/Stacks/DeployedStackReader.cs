@@ -40,7 +40,7 @@ internal static class DeployedStackReader
                 ?? new VolumeSpec(name, External: true)
             );
         var secrets = ListNames(services, s =>
-            s.Container.Secrets.Select(m => m.Source).Concat(s.Ingress.SelectMany(r => r.GetSecretNames()))
+            s.Container.Secrets.Select(m => m.Source).Concat(s.Ingress.Select(r => r.BasicAuth).OfType<string>())
         );
         var configs = ListNames(services, s => s.Container.Configs.Select(m => m.Source));
         return new StackSpec(stack, services, [.. networks], [.. volumes])

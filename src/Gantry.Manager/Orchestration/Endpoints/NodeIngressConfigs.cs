@@ -73,7 +73,8 @@ internal sealed class NodeIngressConfigs
         && (
             kind == SecretKind.Certificate
                 ? _input.Shared.Certificates.Any(c => c.Name == name && c.Version == version)
-                : kind == SecretKind.Secret && _input.Shared.Secrets.Any(p => p.Secret == name && p.Version == version)
+                : kind == SecretKind.Secret
+                    && _input.Shared.Passwords.Any(p => p.Secret == name && p.Version == version)
         );
 
     private IngressBackendService CreateService(Service service, IReadOnlyList<ServiceEndpoint> endpoints, NodeId node)
@@ -174,15 +175,16 @@ internal sealed class NodeIngressConfigs
                         Fingerprint = StableHash.ComputeSha256Hex(hosts.Key.Chain),
                     },
                 ],
-                Secrets =
+                Passwords =
                 [
                     .. routes
-                        .SelectMany(r => r.GetSecretNames())
+                        .Select(r => r.BasicAuth)
+                        .OfType<string>()
                         .Distinct()
                         .Order(StringComparer.Ordinal)
                         .Select(s => state.FindSecret(SecretKind.Secret, s))
                         .OfType<StoredSecretVersion>()
-                        .Select(s => new IngressSecret(s.Name, s.Version) { Fingerprint = s.Fingerprint }),
+                        .Select(s => new IngressBasicAuthSecret(s.Name, s.Version) { Fingerprint = s.Fingerprint }),
                 ],
                 Challenges = [.. state.Certificates.SelectMany(c => c.Challenges)],
                 PublishedPorts = [.. GetPublishedTcpPorts(state)],

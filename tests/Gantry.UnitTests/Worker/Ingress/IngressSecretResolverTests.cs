@@ -21,7 +21,7 @@ public sealed class IngressSecretResolverTests
         var config = IngressConfig.None with
         {
             Certificates = [new IngressCertificate("a", 1, ["a.test"]) { Fingerprint = "x" }],
-            Secrets = [new IngressSecret("users", 3)],
+            Passwords = [new IngressBasicAuthSecret("users", 3)],
         };
 
         var (complete, missing) = await secrets.CompleteAsync(config, Ct);
@@ -36,7 +36,7 @@ public sealed class IngressSecretResolverTests
 
         Assert.Equal(
             ("Certificate a 1", "Secret users 3", null),
-            (complete.Certificates[0].Pem, complete.Secrets[0].Text, missing)
+            (complete.Certificates[0].Pem, complete.Passwords[0].Text, missing)
         );
         Assert.Equal(["Certificate a 1", "Secret users 3", "Certificate a 1"], _requested);
     }
@@ -45,17 +45,17 @@ public sealed class IngressSecretResolverTests
     public async Task A_secret_that_the_manager_refuses_is_reported_and_requested_again()
     {
         var secrets = new IngressSecretResolver(FetchAsync);
-        var config = IngressConfig.None with { Secrets = [new IngressSecret("users", 3)] };
+        var config = IngressConfig.None with { Passwords = [new IngressBasicAuthSecret("users", 3)] };
         _rejection = "The secrets are locked.";
 
         var (without, missing) = await secrets.CompleteAsync(config, Ct);
         _rejection = null;
         var (with, nothing) = await secrets.CompleteAsync(config, Ct);
 
-        Assert.Null(without.Secrets[0].Text);
+        Assert.Null(without.Passwords[0].Text);
         Assert.Matches("users.*The secrets are locked", missing);
         Wording.Check(missing);
-        Assert.Equal(("Secret users 3", null), (with.Secrets[0].Text, nothing));
+        Assert.Equal(("Secret users 3", null), (with.Passwords[0].Text, nothing));
     }
 
     private Task<SecretValue?> FetchAsync(SecretKind kind, string name, int version, CancellationToken ct)

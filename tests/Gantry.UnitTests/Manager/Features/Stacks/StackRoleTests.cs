@@ -27,7 +27,6 @@ public sealed class StackRoleTests : IAsyncLifetime
     [InlineData("configs: [s]", "configs")]
     [InlineData("x-gantry: {secret_env: {TOKEN: s}}", "secrets")]
     [InlineData("x-gantry: {ingress: [{host: shop.test, port: 80, basic_auth: s}]}", "secrets")]
-    [InlineData("x-gantry: {ingress: [{host: shop.test, port: 80, protocol: https, backend_tls: {ca: s}}]}", "secrets")]
     public async Task A_stack_role_creates_secrets_and_configs_only_under_the_name_of_its_stack(string use, string kind)
     {
         var user = await CreateUserAsync("deployer:shop");
