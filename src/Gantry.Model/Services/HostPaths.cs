@@ -3,6 +3,8 @@ namespace Gantry.Model.Services;
 /// <summary>Tells which bind mounts may hold data, as far as the compose file shows it. See decision 0067.</summary>
 public static class HostPaths
 {
+    private static readonly string[] TemporaryTrees = ["/tmp/", "/var/tmp/", "/dev/shm/"];
+
     private static readonly string[] SystemTrees =
     [
         "/boot/",
@@ -63,6 +65,15 @@ public static class HostPaths
                 && !SwarmPlaceholderExpander.ContainsField(path, SwarmPlaceholderExpander.TaskName)
             )
             .Distinct();
+
+    /// <summary>Returns the writable paths of the node in which a database may run, even if its data need not last.</summary>
+    public static IEnumerable<string> GetWritableWithTemporary(ContainerSpec container) =>
+        container
+            .Mounts.Where(mount => mount is { Type: MountType.Bind, ReadOnly: false })
+            .Select(mount => mount.Source)
+            .OfType<string>()
+            .Where(path => TemporaryTrees.Any(tree => path.StartsWith(tree, StringComparison.Ordinal)))
+            .Union(GetWritable(container));
 
     /// <summary>Like <see cref="GetUnshared"/>, with the read-only paths.</summary>
     public static IEnumerable<string> GetMounted(ServiceSpec spec) =>

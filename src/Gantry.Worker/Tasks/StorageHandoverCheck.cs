@@ -21,22 +21,48 @@ internal sealed class StorageHandoverCheck(IEngine engine, string clusterId)
     /// <summary>How long to wait before asking again.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
+    private static readonly string[] SlotLabels =
+    [
+        GantryObjectLabels.Cluster,
+        GantryObjectLabels.Stack,
+        GantryObjectLabels.Service,
+        GantryObjectLabels.Slot,
+    ];
+
     /// <summary>Returns the desired state of a task on this node; null if it is not assigned.</summary>
     public Func<TaskId, DesiredTaskState?> FindDesired { get; set; } = static _ => null;
 
     /// <returns>What the task waits for, for display; null if it may start.</returns>
     /// <exception cref="EngineException">The engine does not answer.</exception>
-    public async Task<string?> FindBlockerAsync(AssignedTask task, CancellationToken ct)
+    public async Task<string?> FindBlockerAsync(AssignedTask task, CancellationToken ct) =>
+        task.NeedsExclusiveStorage ? await FindBlockerAsync(task, FindMount, ct) : null;
+
+    /// <summary>
+    /// For a task with a database in a host folder: any writable mount of its predecessor may show the same files, through a
+    /// link or from another level of the tree.
+    /// </summary>
+    /// <inheritdoc cref="FindBlockerAsync(AssignedTask, CancellationToken)"/>
+    public Task<string?> FindDatabaseBlockerAsync(AssignedTask task, CancellationToken ct) =>
+        FindBlockerAsync(
+            task,
+            (own, other) =>
+                FindMount(own, other) ?? (IsSameSlot(own, other) ? other.Mounts.FirstOrDefault(m => m.Writable) : null),
+            ct
+        );
+
+    private async Task<string?> FindBlockerAsync(
+        AssignedTask task,
+        Func<ContainerSummary, ContainerSummary, MountPoint?> findMount,
+        CancellationToken ct
+    )
     {
-        if (!task.NeedsExclusiveStorage)
-            return null;
         var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
         if (containers.FirstOrDefault(c => GantryObjectLabels.FindTaskId(c.Labels) == task.Id) is not { } own)
             return null;
-        var sharing = containers.Where(other => other.Id != own.Id && FindMount(own, other) is not null);
+        var sharing = containers.Where(other => other.Id != own.Id && findMount(own, other) is not null);
         return (
             from other in await engine.Containers.FindRunningAsync(sharing, ct)
-            let mount = FindMount(own, other)
+            let mount = findMount(own, other)
             where mount is not null && other.State is "running" or "paused"
             select $"Waiting for container {other.Name} to stop: it still uses {mount.Name ?? mount.Source}."
         ).FirstOrDefault();
@@ -58,6 +84,9 @@ internal sealed class StorageHandoverCheck(IEngine engine, string clusterId)
             )
             : null;
 
+    private static bool IsSameSlot(ContainerSummary own, ContainerSummary other) =>
+        SlotLabels.All(label => own.Labels.GetValueOrDefault(label) == other.Labels.GetValueOrDefault(label));
+
     private static bool HasSameFolder(ContainerSummary other, MountPoint mount) =>
         !HostPaths.IsSystem(new(MountType.Bind, mount.Source, Target: ""))
         && other.Mounts.Any(o => (o.Source, o.Destination) == (mount.Source, mount.Destination));
@@ -66,9 +95,7 @@ internal sealed class StorageHandoverCheck(IEngine engine, string clusterId)
     // data at the same path, as after a service was renamed.
     private MountPoint? FindSharedMount(ContainerSummary own, ContainerSummary other)
     {
-        var isSameSlot = (
-            (string[])[GantryObjectLabels.Stack, GantryObjectLabels.Service, GantryObjectLabels.Slot]
-        ).All(label => own.Labels.GetValueOrDefault(label) == other.Labels.GetValueOrDefault(label));
+        var isSameSlot = IsSameSlot(own, other);
         var task = GantryObjectLabels.FindTaskId(other.Labels)
             ?? GantryObjectLabels.FindTaskId(other.Labels, GantryObjectLabels.InitForTask);
         if (!isSameSlot && task is { } id && FindDesired(id) <= DesiredTaskState.Running)

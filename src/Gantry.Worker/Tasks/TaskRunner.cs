@@ -560,7 +560,7 @@ internal sealed partial class TaskRunner(
         if (!_observed.TakesOverDatabase && !await context.HostFolders.HasDatabaseAsync(_desired.Container, ct))
             return null;
 
-        var blocker = await context.Handover.FindBlockerAsync(_desired with { NeedsExclusiveStorage = true }, ct);
+        var blocker = await context.Handover.FindDatabaseBlockerAsync(_desired, ct);
         if (blocker is not null)
         {
             // The manager stops the old task only for a replacement that is ready.

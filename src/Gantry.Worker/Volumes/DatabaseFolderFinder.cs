@@ -11,6 +11,7 @@ internal static class DatabaseFolderFinder
     // These bound the work in a folder of uploads.
     private const int MaxEntriesPerFolder = 500;
     private const int MaxSubfolders = 20;
+    private const int MaxEntriesPerSearch = 20_000;
 
     // PostgreSQL, MySQL, MariaDB, MongoDB, Redis, Elasticsearch and InfluxDB. SQLite allows several writers on one node.
     private static readonly string[] KnownNames =
@@ -33,11 +34,36 @@ internal static class DatabaseFolderFinder
         return [.. Find(root, "/", MaxDepth)];
     }
 
+    /// <summary>
+    /// Searches deeper and wider than <see cref="Find(VolumeFolder)"/>, one level after the other, because a database that it
+    /// misses is destroyed. It runs once for each start of a task.
+    /// </summary>
     /// <exception cref="IOException">The path is no folder, or cannot be read.</exception>
     public static bool HasDatabase(string path)
     {
         using var root = FolderHandle.Open(path);
-        return Find(root, "/", MaxDepth).Count > 0;
+        var pending = new Queue<string[]>([
+            [],
+        ]);
+        for (var visited = 0; visited < MaxEntriesPerSearch && pending.TryDequeue(out var names); visited++)
+        {
+            var entries = List(root, names);
+            if (entries.Exists(KnownNames.Contains))
+                return true;
+            foreach (var entry in entries.Take(Math.Min(MaxEntriesPerFolder, MaxEntriesPerSearch - pending.Count)))
+                pending.Enqueue([.. names, entry]);
+        }
+
+        return false;
+    }
+
+    /// <returns>Nothing if the names lead to no folder.</returns>
+    private static List<string> List(FolderHandle folder, ReadOnlySpan<string> names)
+    {
+        if (names.IsEmpty)
+            return folder.List();
+        using var inner = folder.OpenFolder(names[0]);
+        return inner is null ? [] : List(inner, names[1..]);
     }
 
     private static List<string> Find(FolderHandle folder, string path, int depth)

@@ -70,7 +70,7 @@ internal sealed class HostFolderInspector(string root, TimeProvider time)
     /// <summary>Whether a writable bind mount has the files of a database. Takes at most two seconds for each.</summary>
     public async Task<bool> HasDatabaseAsync(ContainerSpec container, CancellationToken ct)
     {
-        foreach (var path in HostPaths.GetWritable(container))
+        foreach (var path in HostPaths.GetWritableWithTemporary(container))
         {
             if (await HasDatabaseAsync(Path.Join(root, path), ct))
                 return true;

@@ -65,6 +65,34 @@ public sealed class DatabaseFolderTests
         Assert.Single(cluster.RunningContainers());
     }
 
+    [Theory]
+    [InlineData("/srv/db", "/srv/db/pg", "/srv/db/pg")]
+    [InlineData("/srv/db/pg", "/srv", "/srv/db/pg")]
+    [InlineData("/srv/db", "/srv/db", "/srv/db/var/lib/postgresql/15/main")]
+    [InlineData("/tmp/db", "/tmp/db", "/tmp/db/pg")]
+    public async Task The_files_of_a_database_are_found_at_any_level_and_under_a_new_mount(
+        string before,
+        string after,
+        string data
+    )
+    {
+        await using var cluster = await StartClusterAsync("app");
+        await cluster.DeployAsync("shop", Compose("app:1", $"volumes: ['{before}:/store'], {StartFirst}"));
+        foreach (var number in Enumerable.Range(0, 30))
+            Directory.CreateDirectory(cluster.Nodes[0].GetPath($"{after}/{number}"));
+        var folder = Directory.CreateDirectory(cluster.Nodes[0].GetPath(data));
+        await File.WriteAllTextAsync(
+            Path.Join(folder.FullName, "PG_VERSION"),
+            "15",
+            TestContext.Current.CancellationToken
+        );
+        var getMostAtOnce = CountContainers(cluster);
+
+        await cluster.DeployAsync("shop", Compose("app:2", $"volumes: ['{after}:/store'], {StartFirst}"));
+
+        Assert.Equal(1, getMostAtOnce());
+    }
+
     [Fact]
     public async Task A_database_in_a_shared_folder_stops_before_it_starts_on_another_node()
     {
