@@ -15,7 +15,7 @@ internal sealed partial class StackValues
     /// <summary>Shorter values, such as <c>true</c> or a port, are ordinary words of a message.</summary>
     private const int MinLength = 6;
 
-    /// <summary>A shorter value may be a part of a word by chance.</summary>
+    /// <summary>A shorter value of small letters may be a part of a longer word by chance.</summary>
     private const int MinLengthInWord = 12;
 
     /// <summary>Gantry adds these to a command that the file gives as one text, and to the options of logs.</summary>
@@ -82,7 +82,8 @@ internal sealed partial class StackValues
 
     private static string MaskValue(string text, string value)
     {
-        if (value.Length >= MinLengthInWord || !text.Contains(value, StringComparison.Ordinal))
+        var isWord = value.Length < MinLengthInWord && value.All(char.IsAsciiLetterLower);
+        if (!isWord || !text.Contains(value, StringComparison.Ordinal))
             return text.Replace(value, MaskedValue.Text, StringComparison.Ordinal);
 
         var parts = text.Split(value);

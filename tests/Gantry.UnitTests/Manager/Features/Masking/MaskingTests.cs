@@ -180,7 +180,7 @@ public sealed class MaskingTests
         var rig = await ApiRig.StartAsync();
         await DeployAsync(rig, "a");
         await DeployAsync(rig, "b");
-        await RecordEventAsync(rig, "shop_web.1 failed: zq7password-a and zq7written are wrong.");
+        await RecordEventAsync(rig, "shop_web.1 failed: zq7password-a and zq7written are wrong: mysql -pzq7written");
         return rig;
     }
 
