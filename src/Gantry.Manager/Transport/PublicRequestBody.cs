@@ -25,6 +25,12 @@ internal static class PublicRequestBody
         {
             throw ApiProblemFactory.CreateTooLarge($"The body is larger than the limit of {maxBytes >> 10} KiB.");
         }
+        catch (IOException ex) when (ex is not BadHttpRequestException)
+        {
+            // The client has reset the connection. As a failure of the server, each such request would fill the log.
+            http.Abort();
+            throw new BadHttpRequestException("The request body is incomplete.", ex);
+        }
         catch (TimeoutException)
         {
             throw new BadHttpRequestException(
