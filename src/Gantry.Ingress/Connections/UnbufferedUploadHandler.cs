@@ -33,7 +33,12 @@ internal sealed class UnbufferedUploadHandler(HttpMessageHandler inner) : Delega
             Stream stream,
             TransportContext? context,
             CancellationToken cancellationToken
-        ) => content.CopyToAsync(new FlushingStream(stream), context, cancellationToken);
+        ) =>
+            content.CopyToAsync(
+                new FlushingStream(stream, hasLength: content.Headers.ContentLength is not null),
+                context,
+                cancellationToken
+            );
 
         protected override bool TryComputeLength(out long length)
         {
@@ -42,9 +47,12 @@ internal sealed class UnbufferedUploadHandler(HttpMessageHandler inner) : Delega
         }
     }
 
-    private sealed class FlushingStream(Stream stream) : UnseekableStream
+    private sealed class FlushingStream(Stream stream, bool hasLength) : UnseekableStream
     {
-        public override Task FlushAsync(CancellationToken cancellationToken) => stream.FlushAsync(cancellationToken);
+        // YARP flushes the headers before it reads the body. A short request must be one packet instead: a task whose listen
+        // queue is full resets a connection whose first packet it has dropped. A stream of unknown length may have no data yet.
+        public override Task FlushAsync(CancellationToken cancellationToken) =>
+            hasLength ? Task.CompletedTask : stream.FlushAsync(cancellationToken);
 
         public override async ValueTask WriteAsync(
             ReadOnlyMemory<byte> buffer,

@@ -138,6 +138,16 @@ public sealed class RetryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_headers_of_a_short_request_wait_for_its_body()
+    {
+        Use(new IngressRoute(StartTasks(Addresses[..1], socket => AnswerAsync(socket, Hello))), Addresses[0]);
+
+        await SendAsync("POST", "Content-Length: 4\r\n", "body");
+
+        Assert.EndsWith("\r\n\r\nbody", Assert.Single(_received), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_reset_does_not_prove_that_a_request_is_undelivered()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
