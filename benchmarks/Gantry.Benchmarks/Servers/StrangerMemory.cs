@@ -67,7 +67,9 @@ internal static class StrangerMemory
         for (var sent = 0; sent < count; sent++)
         {
             var body = new UnfinishedBody { Headers = { { "X-Hub-Signature-256", "sha256=0" } } };
+#pragma warning disable CA2025 // The requests are awaited below.
             requests.Add(http.PostAsync("/v1/stacks/shop/redeploy?key=unknown", body, ended.Token));
+#pragma warning restore CA2025
             await Task.WhenAny(body.Sent, requests[^1]);
         }
 
