@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace Gantry.Testing.Compose;
 
 /// <summary>
-/// A text file beside the tests with the allowed exceptions, grouped by reason: a paragraph begins with the reason, in
+/// A text file in this folder with the allowed exceptions, grouped by reason: a paragraph begins with the reason, in
 /// lines that begin with <c>#</c>, and its other lines are one entry each.
 /// </summary>
 internal static class ReasonedList
