@@ -17,8 +17,6 @@ internal static class StrangerMemory
     /// <summary>Lets a process read what the kernel has accepted for it.</summary>
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(2);
 
-    private static readonly byte[] Filler = [.. Enumerable.Repeat((byte)'a', RequestBytes)];
-
     public static Benchmark Benchmark { get; } =
         new("strangers", "memory for 200 and 2,000 unfinished requests of 900 kB without credentials", RunAsync);
 
@@ -66,7 +64,10 @@ internal static class StrangerMemory
         List<Task> requests = [];
         for (var sent = 0; sent < count; sent++)
         {
-            var body = new UnfinishedBody { Headers = { { "X-Hub-Signature-256", "sha256=0" } } };
+            var body = new UnfinishedContent(RequestBytes, new TaskCompletionSource().Task)
+            {
+                Headers = { { "X-Hub-Signature-256", "sha256=0" } },
+            };
 #pragma warning disable CA2025 // The requests are awaited below.
             requests.Add(http.PostAsync("/v1/stacks/shop/redeploy?key=unknown", body, ended.Token));
 #pragma warning restore CA2025
@@ -101,7 +102,7 @@ internal static class StrangerMemory
             );
             var process = proxy.FindChild();
             var before = ProcessMemory.ReadMegabytes(process, "VmRSS");
-            byte[] request = [.. Encoding.ASCII.GetBytes("GET / HTTP/1.1\r\nX-Large: "), .. Filler];
+            var request = Encoding.ASCII.GetBytes($"GET / HTTP/1.1\r\nX-Large: {new string('a', RequestBytes)}");
             while (clients.Count < count)
             {
                 clients.Add(new Socket(SocketType.Stream, ProtocolType.Tcp));
@@ -118,34 +119,6 @@ internal static class StrangerMemory
         {
             clients.ForEach(client => client.Dispose());
             folder.Delete(recursive: true);
-        }
-    }
-
-    private sealed class UnfinishedBody : HttpContent
-    {
-        private readonly TaskCompletionSource _sent = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public Task Sent => _sent.Task;
-
-        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
-            throw new NotSupportedException();
-
-        protected override async Task SerializeToStreamAsync(
-            Stream stream,
-            TransportContext? context,
-            CancellationToken cancellationToken
-        )
-        {
-            await stream.WriteAsync(Filler, cancellationToken);
-            await stream.FlushAsync(cancellationToken);
-            _sent.SetResult();
-            await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellationToken);
-        }
-
-        protected override bool TryComputeLength(out long length)
-        {
-            length = RequestBytes + 1;
-            return true;
         }
     }
 }

@@ -211,6 +211,18 @@ public sealed partial class IngressToleranceTests : IAsyncLifetime
         );
     }
 
+    [Fact]
+    public async Task Large_unfinished_headers_lose_their_connections_and_a_new_request_passes()
+    {
+        var unfinished = $"GET / HTTP/1.1\r\nX-Large: {new string('a', 900_000)}";
+
+        var strangers = Enumerable.Range(0, 12).Select(_ => SendAsync(_proxies.Gantry, unfinished)).ToList();
+
+        // The time limit for headers would answer with 408.
+        Assert.Equal("none", await await Task.WhenAny(strangers));
+        Assert.Equal("200 ok", await SendAsync(_proxies.Gantry, Get));
+    }
+
     private static IEnumerable<string> Expand(string template, params string[] values) =>
         values.Select(value => template.Replace("@", value, StringComparison.Ordinal));
 
@@ -226,15 +238,18 @@ public sealed partial class IngressToleranceTests : IAsyncLifetime
     {
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, port, Ct);
-        await client.GetStream().WriteAsync(Encoding.Latin1.GetBytes(request), Ct);
+        var stream = client.GetStream();
         using var response = new MemoryStream();
+        try
+        {
+            await stream.WriteAsync(Encoding.Latin1.GetBytes(request), Ct);
+            await stream.CopyToAsync(response, Ct).WaitAsync(Eventually.WaitTimeout, Ct);
+        }
+        catch (IOException)
+        {
+            // A proxy that leaves a part of the request unread resets the connection.
+        }
 
-        // A proxy that leaves a part of the request unread resets the connection after its response.
-        await client
-            .GetStream()
-            .CopyToAsync(response, Ct)
-            .WaitAsync(Eventually.WaitTimeout, Ct)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return ReadOutcome(Encoding.Latin1.GetString(response.ToArray()));
     }
 

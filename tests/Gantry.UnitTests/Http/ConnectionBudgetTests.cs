@@ -231,27 +231,4 @@ public sealed class ConnectionBudgetTests : IAsyncLifetime
             return "";
         }
     }
-
-    private sealed class UnfinishedContent(int bytes, Task finish) : HttpContent
-    {
-        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
-            throw new NotSupportedException();
-
-        protected override async Task SerializeToStreamAsync(
-            Stream stream,
-            TransportContext? context,
-            CancellationToken cancellationToken
-        )
-        {
-            await stream.WriteAsync(new byte[bytes], cancellationToken);
-            await stream.FlushAsync(cancellationToken);
-            await finish.WaitAsync(cancellationToken);
-        }
-
-        protected override bool TryComputeLength(out long length)
-        {
-            length = 0;
-            return false;
-        }
-    }
 }

@@ -1,0 +1,33 @@
+using System.Net;
+
+namespace Gantry.Testing;
+
+/// <summary>A request body of unknown length that sends some bytes, and ends only when a task does.</summary>
+internal sealed class UnfinishedContent(int bytes, Task finish) : HttpContent
+{
+    private readonly TaskCompletionSource _sent = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes when the connection has taken the bytes.</summary>
+    public Task Sent => _sent.Task;
+
+    protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+        throw new NotSupportedException();
+
+    protected override async Task SerializeToStreamAsync(
+        Stream stream,
+        TransportContext? context,
+        CancellationToken cancellationToken
+    )
+    {
+        await stream.WriteAsync(new byte[bytes], cancellationToken);
+        await stream.FlushAsync(cancellationToken);
+        _sent.TrySetResult();
+        await finish.WaitAsync(cancellationToken);
+    }
+
+    protected override bool TryComputeLength(out long length)
+    {
+        length = 0;
+        return false;
+    }
+}
