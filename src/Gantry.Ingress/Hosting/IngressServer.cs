@@ -38,7 +38,7 @@ public sealed partial class IngressServer(
     private const long MaxAccessLogBytes = 32 << 20;
 
     /// <summary>Browsers keep idle connections open for minutes.</summary>
-    private const int MaxIdleConnections = 8192;
+    private const int MaxIdleConnections = 16_384;
 
     /// <summary>The budget has room for this many requests with the largest headers.</summary>
     private const int LargeRequestsInBudget = 8;
