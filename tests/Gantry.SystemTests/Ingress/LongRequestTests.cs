@@ -44,13 +44,18 @@ public sealed class LongRequestTests
     [Fact]
     public async Task A_release_of_gunicorn_under_requests_of_a_minute_loses_none_and_runs_each_POST_once()
     {
-        await using var cluster = await LabCluster.StartAsync(workers: 0, Ct);
+        await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);
+        await cluster.AllowLateHeartbeatsAsync(Ct);
+
+        // The worker runs only the ingress.
+        var edge = cluster.Workers[0].Machine;
+        await cluster.Server.RunScriptAsync($"gantry node cordon {edge.Name}", Ct);
         await ShopImages.LoadAsync(["lab/debian:12"], [cluster.ServerMachine], Ct);
         var folder = Directory.CreateDirectory($"{cluster.ClientFolder}/shop").FullName;
         await File.WriteAllTextAsync($"{folder}/app.py", Application, Ct);
         await File.WriteAllTextAsync($"{folder}/compose.yaml", Compose, Ct);
         var curl =
-            $"nsenter --net=/run/netns/{cluster.Lab.Switch.Neighbour.Name} curl -s -m 100 -H 'Host: shop.test' -w ' %{{http_code}}\\n' http://{cluster.ServerMachine.Address}";
+            $"nsenter --net=/run/netns/{cluster.Lab.Switch.Neighbour.Name} curl -s -m 100 -H 'Host: shop.test' -w ' %{{http_code}}\\n' http://{edge.Address}";
 
         var answers = await RunAsync(
             $$"""
