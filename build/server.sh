@@ -69,7 +69,7 @@ link_command() {
   fi
 }
 
-# Debug has its own output folders, so the tests' build still runs the analyzers on every project. As a variable, the
+# Debug has its own output folders, so this and the tests' build do not undo each other. As a variable, the
 # setting also reaches the build of the web UI.
 build_quickly() { RunAnalyzers=false DOTNET_TieredPGO=0 dotnet build src/Gantry -c Debug "$@" >&2; }
 
