@@ -1,4 +1,5 @@
 using Gantry.Manager.Changes;
+using Gantry.Manager.Features.RegistryApi;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Microsoft.AspNetCore.Http;
@@ -15,8 +16,12 @@ internal sealed class MaskingMiddleware(StateStore store, StackValueCache values
     public Task InvokeAsync(HttpContext http, RequestDelegate next) =>
         http.Features.Get<Caller>() is { Access: < AccessLevel.Write } caller
         && http.GetEndpoint()?.Metadata.GetMetadata<RouteMetadata>() is { Access: AccessLevel.Read }
+        && !IsForRegistry(http.Request)
             ? MaskAsync(http, next, caller)
             : next(http);
+
+    // A manifest is known by the digest of its bytes, and has nothing from a compose file.
+    private static bool IsForRegistry(HttpRequest request) => request.Path.StartsWithSegments(DistributionRoutes.Root);
 
     private async Task MaskAsync(HttpContext http, RequestDelegate next, Caller caller)
     {

@@ -172,6 +172,17 @@ public sealed class RegistryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_viewer_gets_a_manifest_as_it_was_pushed()
+    {
+        var manifest = await PushAsync("1", "layer");
+        var login = ("Authorization", await UserTests.CreateTokenAsync(_rig, "vera", "viewer"));
+
+        using var response = await SendAsync("GET", $"/v2/{Web}/manifests/1", null, login);
+
+        Assert.Equal(manifest, await response.Content.ReadAsStringAsync(Ct));
+    }
+
+    [Fact]
     public async Task A_deployer_reaches_only_the_images_below_the_name_of_their_stack()
     {
         await PushAsync("1", "private");
