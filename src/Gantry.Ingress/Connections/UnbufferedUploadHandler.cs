@@ -29,16 +29,19 @@ internal sealed class UnbufferedUploadHandler(HttpMessageHandler inner) : Delega
         protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
             SerializeToStreamAsync(stream, context, CancellationToken.None);
 
-        protected override Task SerializeToStreamAsync(
+        protected override async Task SerializeToStreamAsync(
             Stream stream,
             TransportContext? context,
             CancellationToken cancellationToken
-        ) =>
-            content.CopyToAsync(
-                new FlushingStream(stream, hasLength: content.Headers.ContentLength is not null),
-                context,
-                cancellationToken
-            );
+        )
+        {
+            await using var output = new FlushingStream(stream, hasLength: content.Headers.ContentLength is not null);
+            await content.CopyToAsync(output, context, cancellationToken);
+
+            // YARP keeps a failed write to itself. The handler would wait for the response to a request that was never sent.
+            if (output.Failure is { } failure)
+                throw new IOException("The request was not sent.", failure);
+        }
 
         protected override bool TryComputeLength(out long length)
         {
@@ -49,18 +52,31 @@ internal sealed class UnbufferedUploadHandler(HttpMessageHandler inner) : Delega
 
     private sealed class FlushingStream(Stream stream, bool hasLength) : UnseekableStream
     {
+        public UndeliveredRequestException? Failure { get; private set; }
+
         // YARP flushes the headers before it reads the body. A short request must be one packet instead: a task whose listen
         // queue is full resets a connection whose first packet it has dropped. A stream of unknown length may have no data yet.
         public override Task FlushAsync(CancellationToken cancellationToken) =>
-            hasLength ? Task.CompletedTask : stream.FlushAsync(cancellationToken);
+            hasLength ? Task.CompletedTask : SendAsync(ReadOnlyMemory<byte>.Empty, cancellationToken).AsTask();
 
-        public override async ValueTask WriteAsync(
+        public override ValueTask WriteAsync(
             ReadOnlyMemory<byte> buffer,
             CancellationToken cancellationToken = default
-        )
+        ) => SendAsync(buffer, cancellationToken);
+
+        private async ValueTask SendAsync(ReadOnlyMemory<byte> buffer, CancellationToken ct)
         {
-            await stream.WriteAsync(buffer, cancellationToken);
-            await stream.FlushAsync(cancellationToken);
+            try
+            {
+                if (!buffer.IsEmpty)
+                    await stream.WriteAsync(buffer, ct);
+                await stream.FlushAsync(ct);
+            }
+            catch (UndeliveredRequestException e)
+            {
+                Failure = e;
+                throw;
+            }
         }
     }
 }
