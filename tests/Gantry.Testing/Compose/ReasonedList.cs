@@ -3,16 +3,21 @@ using System.Runtime.CompilerServices;
 namespace Gantry.Testing.Compose;
 
 /// <summary>
-/// A text file in this folder with the allowed exceptions, grouped by reason: a paragraph begins with the reason, in
+/// A text file beside its test with the allowed exceptions, grouped by reason: a paragraph begins with the reason, in
 /// lines that begin with <c>#</c>, and its other lines are one entry each.
 /// </summary>
 internal static class ReasonedList
 {
     /// <summary>Asserts that the found entries match the list, and reports both extra and missing ones.</summary>
     /// <param name="prefix">Only entries with this prefix are compared.</param>
-    public static void AssertIs(string name, IReadOnlyCollection<string> found, string prefix = "")
+    public static void AssertIs(
+        string name,
+        IReadOnlyCollection<string> found,
+        string prefix = "",
+        [CallerFilePath] string here = ""
+    )
     {
-        var allowed = Read(name).Keys.Where(e => e.StartsWith(prefix, StringComparison.Ordinal)).ToList();
+        var allowed = Read(name, here).Keys.Where(e => e.StartsWith(prefix, StringComparison.Ordinal)).ToList();
         var invalid = found
             .Except(allowed)
             .Select(f => $"not in {name}: {f}")
