@@ -184,13 +184,14 @@ internal sealed class RequestHandler(
 
     private static string? FindRedirectTarget(HttpRequest request, IngressRoute rule)
     {
-        if (
-            rule.RedirectRegex is { } regex
-            && $"{request.Scheme}://{request.Headers.Host}{RequestTarget.FromRequest(request.HttpContext)}" is var url
-            && RequestTarget.Replace(url, regex) is var replaced
-            && replaced != url
-        )
-            return replaced;
+        if (rule.RedirectRegex is { } regex)
+        {
+            var url = $"{request.Scheme}://{request.Headers.Host}{RequestTarget.FromRequest(request.HttpContext)}";
+            var replaced = RequestTarget.Replace(url, regex);
+            if (replaced != url)
+                return replaced;
+        }
+
         if (rule.RedirectTo is not { } to)
             return null;
         var hasPath = to.IndexOf('/', to.IndexOf("://", StringComparison.Ordinal) + 3) >= 0;
