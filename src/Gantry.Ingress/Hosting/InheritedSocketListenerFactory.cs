@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using Gantry.Http;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
@@ -11,10 +12,11 @@ namespace Gantry.Ingress.Hosting;
 /// Accepts connections on sockets that other processes use too. Kestrel's own listener may shut a socket down when it
 /// closes it during an accept, and then no process could use it any more.
 /// </summary>
-internal sealed class InheritedSocketListenerFactory(ILoggerFactory logs, TimeProvider time)
-    : IConnectionListenerFactory,
-        IConnectionListenerFactorySelector,
-        IDisposable
+internal sealed class InheritedSocketListenerFactory(
+    IMemoryPoolFactory<byte> pools,
+    ILoggerFactory logs,
+    TimeProvider time
+) : IConnectionListenerFactory, IConnectionListenerFactorySelector, IDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
@@ -25,7 +27,7 @@ internal sealed class InheritedSocketListenerFactory(ILoggerFactory logs, TimePr
     private static readonly TimeSpan RequestGracePeriod = TimeSpan.FromSeconds(5);
 
     private readonly SocketConnectionContextFactory _connections = new(
-        new SocketConnectionFactoryOptions { MaxReadBufferSize = ConnectionBudget.MaxReadAheadBytes },
+        CreateOptions(pools),
         logs.CreateLogger<InheritedSocketListenerFactory>()
     );
 
@@ -41,6 +43,21 @@ internal sealed class InheritedSocketListenerFactory(ILoggerFactory logs, TimePr
     }
 
     public void Dispose() => _connections.Dispose();
+
+    private static SocketConnectionFactoryOptions CreateOptions(IMemoryPoolFactory<byte> pools)
+    {
+        // The default pool keeps only a few buffers, so those of closed connections pile up as garbage. Kestrel's own pool
+        // has no public setter (findings/kestrel-connection-factory-skips-memory-pool.sh).
+        var options = new SocketConnectionFactoryOptions { MaxReadBufferSize = ConnectionBudget.MaxReadAheadBytes };
+        SetMemoryPoolFactory(options, pools);
+        return options;
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_MemoryPoolFactory")]
+    private static extern void SetMemoryPoolFactory(
+        SocketConnectionFactoryOptions options,
+        IMemoryPoolFactory<byte> pools
+    );
 
     private sealed class EmptyListener(EndPoint endpoint) : IConnectionListener
     {
