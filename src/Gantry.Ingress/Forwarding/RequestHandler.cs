@@ -22,7 +22,7 @@ internal sealed class RequestHandler(
 
     private static readonly DirectResponse AmbiguousFraming = new(
         StatusCodes.Status400BadRequest,
-        "The length of the request is ambiguous. Send either Content-Length or Transfer-Encoding: chunked.",
+        RequestFraming.AmbiguousMessage,
         "Connection",
         "close"
     );

@@ -282,9 +282,7 @@ internal sealed class RouteAccessCheck(
         if (!RequestFraming.IsAmbiguous(http.Request))
             return;
         http.Response.Headers.Connection = "close";
-        throw ApiProblemFactory.CreateInvalidRequest(
-            "The length of the request is ambiguous. Send either Content-Length or Transfer-Encoding: chunked."
-        );
+        throw ApiProblemFactory.CreateInvalidRequest(RequestFraming.AmbiguousMessage);
     }
 
     // If a misspelt dryRun were ignored, the change would really be made.
