@@ -8,7 +8,13 @@ namespace Gantry.Http;
 /// Estimates what one connection holds for a stranger, and charges that to the budget. The requests of HTTP/2 share their
 /// connection, so received bytes count only as far as they can belong to a request that is not exempt. Thread-safe.
 /// </summary>
-internal sealed class BudgetedConnection(ConnectionContext context, ConnectionBudget budget, TimeProvider time)
+/// <param name="parent">For a stream of HTTP/3, which is charged like a connection of HTTP/1: its QUIC connection.</param>
+internal sealed class BudgetedConnection(
+    BaseConnectionContext context,
+    BudgetedConnection? parent,
+    ConnectionBudget budget,
+    TimeProvider time
+)
 {
     /// <summary>Enough for a handshake and an ordinary request. The limit of connections bounds the sum of these.</summary>
     private const int FreeBytes = 8 << 10;
@@ -48,7 +54,8 @@ internal sealed class BudgetedConnection(ConnectionContext context, ConnectionBu
     /// <summary>Starts to count the connection and its input.</summary>
     public void Open()
     {
-        _input = CountingPipeReader.Attach(context, received => CountReceived(received.Length));
+        if (context is ConnectionContext withInput)
+            _input = CountingPipeReader.Attach(withInput, received => CountReceived(received.Length));
         context.Features.Set(this);
         lock (_lock)
             UpdateUsage();
@@ -91,6 +98,8 @@ internal sealed class BudgetedConnection(ConnectionContext context, ConnectionBu
             _exemptRequests++;
             UpdateUsage();
         }
+
+        parent?.AddExemptStreams(1);
     }
 
     public void End(BudgetedRequest request)
@@ -110,6 +119,9 @@ internal sealed class BudgetedConnection(ConnectionContext context, ConnectionBu
                 _since = time.GetTimestamp();
             UpdateUsage();
         }
+
+        if (request.IsExempt)
+            parent?.AddExemptStreams(-1);
     }
 
     public void ReportProgress(long keptBytes)
@@ -141,6 +153,9 @@ internal sealed class BudgetedConnection(ConnectionContext context, ConnectionBu
     {
         lock (_lock)
         {
+            // Kestrel reuses the context of a closed stream for another request.
+            if (_isClosed)
+                return;
             if (_exemptRequests == 0)
             {
                 _isClosed = true;
@@ -156,6 +171,16 @@ internal sealed class BudgetedConnection(ConnectionContext context, ConnectionBu
                 }
             }
 
+            UpdateUsage();
+        }
+    }
+
+    private void AddExemptStreams(int count)
+    {
+        lock (_lock)
+        {
+            _exemptRequests += count;
+            _since = time.GetTimestamp();
             UpdateUsage();
         }
     }

@@ -77,19 +77,35 @@ public sealed partial class ConnectionBudget(int maxConnections, TimeProvider ti
     /// <summary>The first middleware for connections.</summary>
     public async Task ServeConnectionAsync(ConnectionContext context, ConnectionDelegate next)
     {
-        var connection = new BudgetedConnection(context, this, time);
-        lock (_lock)
-            _connections.Add(connection);
+        var connection = Open(context, parent: null);
         try
         {
-            connection.Open();
             await next(context);
         }
         finally
         {
-            connection.Close();
-            lock (_lock)
-                _connections.Remove(connection);
+            Close(connection);
+        }
+    }
+
+    /// <summary>The first middleware for connections of HTTP/3. The connection and each of its requests count as one.</summary>
+    public async Task ServeQuicConnectionAsync(MultiplexedConnectionContext context, MultiplexedConnectionDelegate next)
+    {
+        var connection = Open(context, parent: null);
+        try
+        {
+            await using var watched = new BudgetedQuicConnection(context, OpenStream);
+            await next(watched);
+        }
+        finally
+        {
+            Close(connection);
+        }
+
+        void OpenStream(ConnectionContext stream)
+        {
+            var opened = Open(stream, connection);
+            stream.ConnectionClosed.Register(() => Close(opened));
         }
     }
 
@@ -115,6 +131,22 @@ public sealed partial class ConnectionBudget(int maxConnections, TimeProvider ti
             if (Volatile.Read(ref _counted) > maxConnections)
                 EvictWhile(() => Volatile.Read(ref _counted) > maxConnections / 8 * 7, usage => usage.Connections);
         }
+    }
+
+    private BudgetedConnection Open(BaseConnectionContext context, BudgetedConnection? parent)
+    {
+        var connection = new BudgetedConnection(context, parent, this, time);
+        lock (_lock)
+            _connections.Add(connection);
+        connection.Open();
+        return connection;
+    }
+
+    private void Close(BudgetedConnection connection)
+    {
+        connection.Close();
+        lock (_lock)
+            _connections.Remove(connection);
     }
 
     private void EvictWhile(Func<bool> isExceeded, Func<ConnectionUsage, long> getSize)

@@ -29,6 +29,6 @@ internal static class Tier
     /// <summary>Runs only in <c>./dev test-long faults</c>, which selects classes by name.</summary>
     public const string Faults = nameof(Faults);
 
-    /// <summary>Runs only in <c>./dev test-long year</c>, <c>scale</c> or <c>upgrade</c>, which select their class by name.</summary>
+    /// <summary>Runs only if its class is selected by name, as <c>./dev test-long year</c>, <c>scale</c> and <c>upgrade</c> do.</summary>
     public const string Release = nameof(Release);
 }

@@ -202,10 +202,14 @@ public sealed partial class IngressServer(
                 {
                     listen.Protocols = HttpProtocols.Http3;
                     listen.UseHttps(_certificates.QuicHandshakes);
+                    ((IMultiplexedConnectionBuilder)listen).Use(next =>
+                        connection => _budget.ServeQuicConnectionAsync(connection, next)
+                    );
                 });
             },
             builder => builder.WebHost.UseQuic().UseKestrelHttpsConfiguration()
         );
+        application.Use(ConnectionBudget.ServeRequestAsync);
         application.Run(_handler!.HandleAsync);
         return application;
     }

@@ -1,10 +1,14 @@
 using System.Net;
+using System.Net.Quic;
 using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Threading.Channels;
 using Gantry.Http;
 using Gantry.Testing;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -38,7 +42,7 @@ public sealed class ConnectionBudgetTests : IAsyncLifetime
         };
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder
-            .WebHost.UseKestrelCore()
+            .WebHost.UseKestrel()
             .ConfigureKestrel(kestrel =>
             {
                 kestrel.Limits.MinRequestBodyDataRate = null;
@@ -46,11 +50,22 @@ public sealed class ConnectionBudgetTests : IAsyncLifetime
                 kestrel.Limits.RequestHeadersTimeout = kestrel.Limits.KeepAliveTimeout = TimeSpan.FromDays(1);
                 kestrel.Listen(IPAddress.Loopback, 0, listen => Listen(listen, HttpProtocols.Http1));
                 kestrel.Listen(IPAddress.Loopback, 0, listen => Listen(listen, HttpProtocols.Http2));
+                if (QuicListener.IsSupported)
+                    kestrel.Listen(IPAddress.Loopback, 0, ListenQuic);
             });
         _app = builder.Build();
         _app.Use(ConnectionBudget.ServeRequestAsync);
         _app.Run(ServeAsync);
         await _app.StartAsync(Ct);
+
+        void ListenQuic(ListenOptions listen)
+        {
+            listen.Protocols = HttpProtocols.Http3;
+            listen.UseHttps(CreateCertificate());
+            ((IMultiplexedConnectionBuilder)listen).Use(next =>
+                connection => budget.ServeQuicConnectionAsync(connection, next)
+            );
+        }
 
         void Listen(ListenOptions listen, HttpProtocols protocols)
         {
@@ -143,12 +158,71 @@ public sealed class ConnectionBudgetTests : IAsyncLifetime
     [Fact]
     public async Task On_a_shared_connection_only_the_requests_of_strangers_end()
     {
-        using var http = new HttpClient
+        using var http = CreateClient(HttpVersion.Version20);
+        await AssertOnlyStrangersEndAsync(http);
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Release)]
+    public async Task With_HTTP3_only_the_requests_of_strangers_end_and_finished_ones_do_not_count()
+    {
+        using var http = CreateClient(HttpVersion.Version30);
+        for (var count = 0; count < 3 * MaxConnections; count++)
+            Assert.Equal(
+                HttpStatusCode.OK,
+                (await http.PostAsync("/", new ByteArrayContent(new byte[LargeBytes]), Ct)).StatusCode
+            );
+
+        await AssertOnlyStrangersEndAsync(http);
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Release)]
+    public async Task With_too_many_connections_one_of_HTTP3_stays_only_while_it_has_a_known_request()
+    {
+        using var busy = CreateClient(HttpVersion.Version30);
+        using var stranger = CreateClient(HttpVersion.Version30);
+        var finish = new TaskCompletionSource();
+        var known = busy.PostAsync("/known", new UnfinishedContent(200, finish.Task), Ct);
+        await WaitForBodyAsync(200);
+        var unknown = stranger.PostAsync("/", new UnfinishedContent(100, finish.Task), Ct);
+        await WaitForBodyAsync(100);
+
+        for (var count = 0; count < MaxConnections; count++)
+            await SendAsync("");
+
+        await Assert.ThrowsAsync<HttpRequestException>(() => unknown);
+        finish.SetResult();
+        Assert.Equal(HttpStatusCode.OK, (await known).StatusCode);
+    }
+
+    private static X509Certificate2 CreateCertificate()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        return new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256).CreateSelfSigned(
+            DateTimeOffset.UnixEpoch,
+            DateTimeOffset.UnixEpoch.AddYears(100)
+        );
+    }
+
+    private HttpClient CreateClient(Version version)
+    {
+        Assert.SkipWhen(
+            version.Major == 3 && !QuicListener.IsSupported,
+            "HTTP/3 needs libmsquic, which Debian does not have."
+        );
+        var handler = new SocketsHttpHandler { UseProxy = false };
+        handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null;
+        return new HttpClient(handler)
         {
-            BaseAddress = new Uri(_app.Urls.Last()),
-            DefaultRequestVersion = HttpVersion.Version20,
+            BaseAddress = new Uri(_app.Urls.ElementAt(version.Major - 1)),
+            DefaultRequestVersion = version,
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };
+    }
+
+    private async Task AssertOnlyStrangersEndAsync(HttpClient http)
+    {
         var finish = new TaskCompletionSource();
         var known = http.PostAsync("/known", new UnfinishedContent(2 * MaxBytes, finish.Task), Ct);
         await WaitForBodyAsync(2 * MaxBytes);
