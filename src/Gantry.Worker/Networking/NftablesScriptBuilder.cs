@@ -50,7 +50,8 @@ internal static class NftablesScriptBuilder
         desired.Mesh?.Write(script, SetMark);
         WriteHooks(script, desired);
         WriteEngineRules(script, desired);
-        WriteRejectRules(script, routes.Where(range => range.First.Backends.Count == 0));
+        WriteRejectRules(script, routes.Where(range => range.First.Backends.Count == 0), desired.ContainerSubnets);
+        WriteDnsRetryRules(script, desired.ContainerSubnets);
         AppendLine(script, "}");
         return script.ToString();
     }
@@ -179,16 +180,33 @@ internal static class NftablesScriptBuilder
     )
     {
         AppendLine(script, "  chain ports {");
-
-        // Containers send DNS queries to port 53 of the gateway. A stack that publishes port 53 must not block them.
-        foreach (var match in SubnetMatchBuilder.MatchAny("ip daddr", containerSubnets))
-            AppendLine(script, $"    {match} meta l4proto {{ tcp, udp }} th dport {DnsSettings.StandardPort} return");
+        WriteDnsExemption(script, containerSubnets);
         foreach (var (route, last) in routes)
         {
             foreach (var action in BuildActions(route, isRange: last > route.Port))
                 AppendLine(script, $"    {FormatMatch(route, last)} {action}");
         }
 
+        AppendLine(script, "  }");
+    }
+
+    // Containers send DNS queries to port 53 of the gateway. A stack that publishes port 53 must not block them.
+    private static void WriteDnsExemption(StringBuilder script, IReadOnlyList<IPNetwork> containerSubnets)
+    {
+        foreach (var match in SubnetMatchBuilder.MatchAny("ip daddr", containerSubnets))
+            AppendLine(script, $"    {match} meta l4proto {{ tcp, udp }} th dport {DnsSettings.StandardPort} return");
+    }
+
+    // After a worker is killed, nothing listens for a moment. A resolver repeats a query that gets no reply, but gives up
+    // at once if the port is closed, and programs such as nginx then exit.
+    private static void WriteDnsRetryRules(StringBuilder script, IReadOnlyList<IPNetwork> containerSubnets)
+    {
+        var isClosedPort =
+            $"icmp type destination-unreachable icmp code port-unreachable ct original protocol udp ct original proto-dst {DnsSettings.StandardPort}";
+        AppendLine(script, "  chain dns_retry {");
+        AppendLine(script, "    type filter hook output priority -10; policy accept;");
+        foreach (var match in SubnetMatchBuilder.MatchAny("ip saddr", containerSubnets))
+            AppendLine(script, $"    {isClosedPort} {match} drop");
         AppendLine(script, "  }");
     }
 
@@ -266,10 +284,15 @@ internal static class NftablesScriptBuilder
         AppendLine(script, "  }");
     }
 
-    private static void WriteRejectRules(StringBuilder script, IEnumerable<(PortRoute First, int Last)> routes)
+    private static void WriteRejectRules(
+        StringBuilder script,
+        IEnumerable<(PortRoute First, int Last)> routes,
+        IReadOnlyList<IPNetwork> containerSubnets
+    )
     {
         AppendLine(script, "  chain refuse {");
         AppendLine(script, "    type filter hook input priority -10; policy accept;");
+        WriteDnsExemption(script, containerSubnets);
         foreach (var (route, last) in routes)
         {
             // Reject only new connections, because an outgoing connection of this host may use the same local port.

@@ -1,5 +1,8 @@
+using System.Globalization;
 using Gantry.SystemTests.Labs;
 using Gantry.SystemTests.Testing;
+using Gantry.Testing;
+using Gantry.Testing.Docker;
 
 namespace Gantry.SystemTests.Network;
 
@@ -42,6 +45,24 @@ public sealed class DnsFallbackTests
         await RunAsync("touch /done");
         Assert.Empty(await failures);
 
+        // A query that arrives before the fallback listens must not fail, because programs such as nginx then exit.
+        var second = $"{Assert.Single(ListFallbacks())}";
+        await HostTool.RunAsync(Ct, "kill", "-STOP", second);
+        await worker.KillAsync(Ct);
+        var unansweredBefore = CountUnansweredPackets(second);
+        var early = RunAsync("wget -q -O /dev/null http://db/hostname 2>&1 || true");
+        await WaitAsync(
+            () => Task.FromResult(CountUnansweredPackets(second) > unansweredBefore),
+            "a query finds no server"
+        );
+        await HostTool.RunAsync(Ct, "kill", "-CONT", second);
+        Assert.Empty(await early);
+
+        worker.StartAgain();
+        await WaitAsync(
+            () => Task.FromResult(ListFallbacks() is [var only] && $"{only}" != second),
+            "the second fallback has ended"
+        );
         await worker.FreezeAsync(Ct);
         await WaitForAnswerAsync();
         await worker.KillAsync(Ct);
@@ -73,6 +94,45 @@ public sealed class DnsFallbackTests
                 Ct
             );
     }
+
+    [Fact]
+    public async Task Names_resolve_while_a_service_that_publishes_port_53_has_no_replica()
+    {
+        const string withResolver = $$"""
+            {{Compose}}
+              resolver:
+                <<: *common
+                ports: ["53:53/udp"]
+                deploy: {replicas: 0}
+            """;
+        await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);
+        await cluster.Server.DeployAndWaitAsync("names", withResolver, Ct);
+        var machine = cluster.Workers[0].Machine;
+
+        await Eventually.HoldsAsync(
+            async ct =>
+                await machine.Engine.RunDockerAsync(
+                    ct,
+                    "exec",
+                    RoutedStack.GetClientId(machine, "names"),
+                    "sh",
+                    "-c",
+                    $"{Request} || echo failed"
+                ) == "",
+            Eventually.WaitTimeout,
+            () => cluster.FormatDiagnosticsAsync("db answers"),
+            Ct
+        );
+    }
+
+    /// <summary>Reads <c>NoPorts</c> of UDP, in the network namespace of a process.</summary>
+    private static long CountUnansweredPackets(string process) =>
+        long.Parse(
+            File.ReadLines($"/proc/{process}/net/snmp")
+                .Last(line => line.StartsWith("Udp:", StringComparison.Ordinal))
+                .Split(' ')[2],
+            CultureInfo.InvariantCulture
+        );
 
     private static bool IsFallback(int process)
     {

@@ -126,8 +126,13 @@ public sealed class NftablesScriptBuilderTests
               }
               chain refuse {
                 type filter hook input priority -10; policy accept;
+                ip daddr & 255.255.255.128 == { 10.1.0.0, 10.2.0.0 } meta l4proto { tcp, udp } th dport 53 return
                 ct state new ip daddr 127.0.0.1 tcp dport 8080 reject with tcp reset
                 ct state new udp dport 9000 reject
+              }
+              chain dns_retry {
+                type filter hook output priority -10; policy accept;
+                icmp type destination-unreachable icmp code port-unreachable ct original protocol udp ct original proto-dst 53 ip saddr & 255.255.255.128 == { 10.1.0.0, 10.2.0.0 } drop
               }
             }
 
