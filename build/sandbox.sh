@@ -8,7 +8,8 @@
 #   system   all tools and images
 #   bench    like system, on the real disk
 #
-# All engines are those of Debian 13 (26.1), or with GANTRY_TEST_ENGINE=bookworm those of Debian 12 (20.10).
+# All engines are those of Debian 13 (26.1). GANTRY_TEST_ENGINE=bookworm selects that of Debian 12 (20.10), and
+# GANTRY_TEST_ENGINE=sid that of Debian unstable, with containerd's image store, as a new installation of Docker has it.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 cache="${GANTRY_DEV_CACHE:-/var/cache/gantry-dev}"
@@ -106,6 +107,10 @@ mount_folders() {
 # The machine's own settings would apply to every engine. The rest is what the scripts of the packages would do.
 configure_tools() {
   rm -f /etc/docker/daemon.json
+  if [ "${GANTRY_TEST_ENGINE:-}" = sid ]; then
+    mkdir -p /etc/docker
+    echo '{"features": {"containerd-snapshotter": true}}' >/etc/docker/daemon.json
+  fi
   ldconfig -X
   getent passwd sshd >/dev/null || echo 'sshd:x:64000:65534::/run/sshd:/usr/sbin/nologin' >>/etc/passwd
 }

@@ -42,9 +42,9 @@ test_core() {
 # test_system [AREA...]: the slow tests of the other projects always run, beside the native compiler.
 test_system() {
   local area project namespaces=() others=(Gantry.{Unit,Engine,Simulated}Tests)
-  [ $# != 0 ] || set -- "${areas[@]}" old-engine
+  [ $# != 0 ] || set -- "${areas[@]}" old-engine new-engine
   for area in "$@"; do
-    [[ " ${areas[*]} smoke old-engine " == *" $area "* ]] || die "There is no area '$area'. Choose from: ${areas[*]} smoke old-engine"
+    [[ " ${areas[*]} smoke old-engine new-engine " == *" $area "* ]] || die "There is no area '$area'. Choose from: ${areas[*]} smoke old-engine new-engine"
     [[ " ${areas[*]} " != *" $area "* ]] || namespaces+=("Gantry.SystemTests.${area^}")
   done
   [ "$(id -u)" = 0 ] || die "The system tests need root. Run ./dev test-system as root."
@@ -76,16 +76,18 @@ test_system() {
     start_tests Gantry.SystemTests@smoke system 30m --filter-trait Tier=Smoke
     finish_tests Gantry.SystemTests@smoke
   fi
-  if [[ " $* " == *" old-engine "* ]]; then test_old_engine; fi
+  if [[ " $* " == *" old-engine "* ]]; then test_other_engine bookworm; fi
+  if [[ " $* " == *" new-engine "* ]]; then test_other_engine sid; fi
   end_run
 }
 
-test_old_engine() {
-  local -x GANTRY_TEST_ENGINE=bookworm
-  start_tests Gantry.EngineTests@20.10 engine 20m
-  finish_tests Gantry.EngineTests@20.10
-  start_tests Gantry.SystemTests@20.10 system 20m --filter-trait Tier=OldEngine
-  finish_tests Gantry.SystemTests@20.10
+# test_other_engine RELEASE: repeats the engine's contract and the main paths on the engine of that Debian release.
+test_other_engine() {
+  local -x GANTRY_TEST_ENGINE="$1"
+  start_tests "Gantry.EngineTests@$1" engine 20m
+  finish_tests "Gantry.EngineTests@$1"
+  start_tests "Gantry.SystemTests@$1" system 20m --filter-trait Tier=EveryEngine
+  finish_tests "Gantry.SystemTests@$1"
 }
 
 # test_long [RUN [ARGUMENT...]]: without a name, every run, even if one fails.

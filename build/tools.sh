@@ -59,6 +59,7 @@ fetch_tools() (
   mkdir -p "$cache/opt"
   unpack_missing system "${system_tools[@]}"
   fetch_engine bookworm
+  fetch_engine sid
   fetch_conda_tools
   fetch_lego
   fetch_oidc_provider
@@ -79,7 +80,7 @@ fetch_fast_tools() {
   fi
 }
 
-# fetch_engine trixie|bookworm: Debian 13 has Docker Engine 26.1, and Debian 12 has 20.10.
+# fetch_engine bookworm|trixie|sid: Debian 12 has Docker Engine 20.10, Debian 13 has 26.1, and unstable has 28 or newer.
 fetch_engine() { [ -x "$cache/debian/engine-$1/usr/sbin/dockerd" ] || unpack_debian "$cache/debian/engine-$1" "$own_arch" "$1" docker.io containerd; }
 
 # fetch_etcd amd64|arm64: Debian 12 has etcd 3.4, so this unpacks the package of Debian 13.

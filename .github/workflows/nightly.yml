@@ -1,4 +1,4 @@
-# Runs all areas of `./dev test-system` each night.
+# Runs all areas of `./dev test-system` each night, and what needs Engine 29 or Ubuntu.
 name: nightly
 
 on:
@@ -13,6 +13,10 @@ jobs:
   test-system:
     runs-on: ubuntu-24.04
     timeout-minutes: 150
+    strategy:
+      fail-fast: false
+      matrix:
+        engine: [debian, '29.2.1']
     # pull-request.yml explains these settings.
     container:
       image: debian:12
@@ -30,9 +34,32 @@ jobs:
         with:
           init-shell: none
       # The corpus of other people's compose files is not in the repository. Its tests skip, which CI would count as failures.
-      - run: env -u CI ./dev test-system
+      - if: matrix.engine == 'debian'
+        run: env -u CI ./dev test-system
+      # Debian has no Engine 29. ./dev keeps an engine that it finds in its cache.
+      - if: matrix.engine != 'debian'
+        run: |
+          engine=/var/cache/gantry-dev/debian/engine-sid/usr
+          mkdir -p $engine/bin $engine/sbin
+          curl -fsSL https://download.docker.com/linux/static/stable/x86_64/docker-${{ matrix.engine }}.tgz |
+            tar -xz -C $engine/bin --strip-components 1
+          mv $engine/bin/dockerd $engine/sbin
+          ./dev test-system new-engine
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-results
+          name: test-results-${{ matrix.engine }}
           path: artifacts/test-results
+
+  # Ubuntu lets wg open only files in /etc/wireguard. MeshInterface gives it the configuration through a pipe.
+  wireguard-under-apparmor:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - run: sudo apt-get update && sudo apt-get install -y apparmor wireguard-tools
+      - name: The runner must have the profile, which came with Ubuntu 25.04
+        run: sudo apparmor_parser --replace /etc/apparmor.d/wg
+      - run: |
+          sudo ip link add mesh type wireguard
+          printf '[Interface]\nPrivateKey = %s\nListenPort = 51820\n' "$(wg genkey)" | sudo wg syncconf mesh /dev/stdin
+          test "$(sudo wg show mesh listen-port)" = 51820

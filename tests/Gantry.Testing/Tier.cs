@@ -14,8 +14,8 @@ internal static class Tier
     /// <summary>The short list of system tests that CI runs on the native binary.</summary>
     public const string Smoke = nameof(Smoke);
 
-    /// <summary>A system test that also runs on Docker Engine 20.10, the oldest that Gantry supports.</summary>
-    public const string OldEngine = nameof(OldEngine);
+    /// <summary>A system test that also runs on the oldest Docker Engine that Gantry supports, and on the newest.</summary>
+    public const string EveryEngine = nameof(EveryEngine);
 
     /// <summary>A test of another project that is slow or needs more tools. Each <c>./dev test-system</c> runs it instead.</summary>
     public const string System = nameof(System);

@@ -12,7 +12,7 @@ namespace Gantry.SystemTests.Compose;
 /// engine.
 /// </summary>
 [Trait(Tier.Name, Tier.Smoke)]
-[Trait(Tier.Name, Tier.OldEngine)]
+[Trait(Tier.Name, Tier.EveryEngine)]
 public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineKeyStack>
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

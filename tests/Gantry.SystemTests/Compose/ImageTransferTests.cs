@@ -7,7 +7,7 @@ namespace Gantry.SystemTests.Compose;
 
 /// <summary>Images that no registry has, on a cluster of three nodes.</summary>
 [Collection(nameof(SharedCluster))]
-[Trait(Tier.Name, Tier.OldEngine)]
+[Trait(Tier.Name, Tier.EveryEngine)]
 public sealed class ImageTransferTests(SharedCluster shared) : IAsyncDisposable
 {
     private readonly DirectoryInfo _home = HostNamespace.CreateClientFolder();

@@ -5,7 +5,7 @@ using Gantry.Testing.Docker;
 namespace Gantry.SystemTests.Compose;
 
 /// <summary>Tests an optional key that this engine is too old to support.</summary>
-[Trait(Tier.Name, Tier.OldEngine)]
+[Trait(Tier.Name, Tier.EveryEngine)]
 public sealed class OlderEngineTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

@@ -6,7 +6,7 @@ namespace Gantry.SystemTests.Data;
 
 [Collection(nameof(SharedCluster))]
 [Trait(Tier.Name, Tier.Smoke)]
-[Trait(Tier.Name, Tier.OldEngine)]
+[Trait(Tier.Name, Tier.EveryEngine)]
 public sealed class DatabaseMoveTests(SharedCluster shared) : IAsyncDisposable
 {
     private const string Compose = $$$"""

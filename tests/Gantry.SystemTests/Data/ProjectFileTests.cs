@@ -8,7 +8,7 @@ namespace Gantry.SystemTests.Data;
 /// <summary>Relative bind mounts on real engines, from a folder that no node can see.</summary>
 [Collection(nameof(SharedCluster))]
 [Trait(Tier.Name, Tier.Smoke)]
-[Trait(Tier.Name, Tier.OldEngine)]
+[Trait(Tier.Name, Tier.EveryEngine)]
 public sealed class ProjectFileTests(SharedCluster shared) : IAsyncDisposable
 {
     private const string Compose = """

@@ -7,7 +7,7 @@ namespace Gantry.SystemTests.Ingress;
 /// <summary>Each way to reach a service that runs on three nodes.</summary>
 [Collection(nameof(SharedCluster))]
 [Trait(Tier.Name, Tier.Smoke)]
-[Trait(Tier.Name, Tier.OldEngine)]
+[Trait(Tier.Name, Tier.EveryEngine)]
 public sealed class RoutingTests(SharedStack stack) : IClassFixture<SharedStack>
 {
     /// <summary>Keeps a request open to most tasks at all times, and prints a line for each one that is cut off.</summary>

@@ -10,7 +10,7 @@ namespace Gantry.SystemTests.Network;
 /// <summary>Requests whose client, ingress and services are on different machines.</summary>
 [Collection(nameof(SharedCluster))]
 [Trait(Tier.Name, Tier.Smoke)]
-[Trait(Tier.Name, Tier.OldEngine)]
+[Trait(Tier.Name, Tier.EveryEngine)]
 public sealed class CrossNodeRequestTests(SharedCluster shared) : IAsyncDisposable
 {
     private readonly string _stack = RandomStack.CreateName("cross");

@@ -9,7 +9,7 @@ namespace Gantry.SystemTests.Network;
 /// (moby#12294).
 /// </summary>
 [Trait(Tier.Name, Tier.Smoke)]
-[Trait(Tier.Name, Tier.OldEngine)]
+[Trait(Tier.Name, Tier.EveryEngine)]
 public sealed class FirewallReloadTests
 {
     private const string Compose = """

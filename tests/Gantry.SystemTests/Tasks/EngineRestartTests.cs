@@ -6,7 +6,7 @@ namespace Gantry.SystemTests.Tasks;
 
 /// <summary>Tests restarts of a real dockerd while the server keeps running.</summary>
 [Trait(Tier.Name, Tier.Smoke)]
-[Trait(Tier.Name, Tier.OldEngine)]
+[Trait(Tier.Name, Tier.EveryEngine)]
 public sealed class EngineRestartTests
 {
     [Fact]

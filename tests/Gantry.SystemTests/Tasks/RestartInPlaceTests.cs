@@ -6,7 +6,7 @@ namespace Gantry.SystemTests.Tasks;
 
 /// <summary>Tests what a real container keeps when its node restarts it, and when it is left running.</summary>
 [MostlyWaits]
-[Trait(Tier.Name, Tier.OldEngine)]
+[Trait(Tier.Name, Tier.EveryEngine)]
 public sealed class RestartInPlaceTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

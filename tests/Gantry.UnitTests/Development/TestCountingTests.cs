@@ -158,7 +158,7 @@ public sealed class TestCountingTests : IDisposable
     [InlineData("./dev test", "csharpier", "110 passed, 1 failed, 0 skipped")]
     [InlineData("./dev test", "tools", "0 passed, 1 failed, 0 skipped")]
     [InlineData("./dev test", "build", "0 passed, 1 failed, 0 skipped")]
-    [InlineData("./dev test-system", "actionlint", "16 passed, 1 failed, 0 skipped")]
+    [InlineData("./dev test-system", "actionlint", "21 passed, 1 failed, 0 skipped")]
     [InlineData("./dev test-system data ingress", "actionlint", "11 passed, 1 failed, 0 skipped")]
     [InlineData("./dev test-system old-engine", "actionlint", "14 passed, 1 failed, 0 skipped")]
     [InlineData("./dev test-system", "publish", "9 passed, 1 failed, 0 skipped")]
