@@ -117,11 +117,11 @@ make_gantry_image() {
   copy_programs "$own_arch" "$root"
   cp packaging/image/gantry-healthcheck "$root/usr/bin/"
   # dash and tr run the health check.
-  for tool in iptables ip wg chown chroot dash tr; do cp -L "$(command -v $tool)" "$root/usr/sbin/$tool"; done
+  for tool in iptables nft ip wg chown chroot dash tr; do cp -L "$(command -v $tool)" "$root/usr/sbin/$tool"; done
   ln "$root/usr/sbin/iptables" "$root/usr/sbin/ip6tables"
   # Read the whole list: closing the pipe early would sometimes make dpkg fail.
   xtables="$(dpkg -L iptables | grep '/xtables$')"
-  copy_libraries "$root" "$root/usr/bin/gantry" "$root"/usr/sbin/* "$(library libnftables.so.1)" "$(library libssl.so.3)" "$(library libsqlite3.so.0)"
+  copy_libraries "$root" "$root/usr/bin/gantry" "$root"/usr/sbin/* "$(library libssl.so.3)" "$(library libsqlite3.so.0)"
   mkdir -p "$root$xtables"
   cp -d "$xtables"/lib{xt,ipt,ip6t}_*.so "$root$xtables"
   # Gantry reads only the forwarding chains of the table `filter`, which cannot hold these.

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Globalization;
+using System.IO.Enumeration;
 using System.Runtime.InteropServices;
 using Gantry.Host.Processes;
 
@@ -16,10 +18,13 @@ internal static partial class Nftables
     // NFT_CTX_OUTPUT_STATELESS and NFT_CTX_OUTPUT_JSON in nftables/libnftables.h.
     private const uint StatelessJson = (1 << 2) | (1 << 4);
 
+    /// <summary>The library supports only file descriptors below this number. In a larger process, the command is used.</summary>
+    private const int LibraryDescriptorLimit = 1024;
+
     // A single thread makes all calls, because libnftables does not guarantee thread safety and the C library keeps
     // memory for each calling thread. It is not a pool thread, because the kernel blocks a change until no packet uses
     // the old rules.
-    private static readonly BlockingCollection<Task<ProcessResult>> Calls = Begin();
+    private static readonly BlockingCollection<Task<ProcessResult?>> Calls = Begin();
 
     /// <summary>
     /// Where the container image sees the files of its host, if that has the command <c>nft</c>. It is used instead of
@@ -39,28 +44,40 @@ internal static partial class Nftables
     /// last is <c>-</c>.
     /// </param>
     /// <exception cref="NetworkingException">The library is not installed.</exception>
-    private static async Task<ProcessResult> RunAsync(string commands, string[] arguments, CancellationToken ct)
+    private static async Task<ProcessResult> RunAsync(
+        string commands,
+        string[] arguments,
+        int descriptorLimit,
+        CancellationToken ct
+    )
     {
+        var input = arguments is [.., "-"] ? commands : "";
         if (
             HostRoot is not null
-            && await SystemTool.TryRunAsync(
-                "chroot",
-                [HostRoot, HostCommand, .. arguments],
-                arguments is [.., "-"] ? commands : "",
-                ct
-            )
-                is { } result
+            && await SystemTool.TryRunAsync("chroot", [HostRoot, HostCommand, .. arguments], input, ct) is { } result
         )
             return result;
-        var call = new Task<ProcessResult>(() => Run(commands), TaskCreationOptions.RunContinuationsAsynchronously);
+
+        var call = new Task<ProcessResult?>(
+            () => Run(commands, descriptorLimit),
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
         Calls.Add(call, ct);
-        return await call;
+        return await call
+            ?? await SystemTool.TryRunAsync("nft", arguments, input, ct)
+            ?? throw new NetworkingException(
+                "Command 'nft' not found, so ports cannot be published. Install the nftables package."
+            );
     }
 
     /// <param name="table">Family and name, for example <c>ip filter</c>.</param>
     /// <returns>The table as JSON; null if it does not exist.</returns>
-    public static async Task<string?> ListAsync(string table, CancellationToken ct) =>
-        await RunAsync($"list table {table}", ["--json", "--stateless", $"list table {table}"], ct)
+    public static Task<string?> ListAsync(string table, CancellationToken ct) =>
+        ListAsync(table, LibraryDescriptorLimit, ct);
+
+    /// <inheritdoc cref="ListAsync(string, CancellationToken)"/>
+    public static async Task<string?> ListAsync(string table, int descriptorLimit, CancellationToken ct) =>
+        await RunAsync($"list table {table}", ["--json", "--stateless", $"list table {table}"], descriptorLimit, ct)
             is { IsOk: true } result
             ? result.Output
             : null;
@@ -68,13 +85,13 @@ internal static partial class Nftables
     /// <exception cref="NetworkingException">The kernel rejected the commands.</exception>
     public static async Task ChangeAsync(string commands, CancellationToken ct)
     {
-        if (await RunAsync(commands, ["--file", "-"], ct) is { IsOk: false } result)
+        if (await RunAsync(commands, ["--file", "-"], LibraryDescriptorLimit, ct) is { IsOk: false } result)
             throw new NetworkingException($"The kernel rejected the firewall rules: {result.Errors.Trim()}");
     }
 
-    private static BlockingCollection<Task<ProcessResult>> Begin()
+    private static BlockingCollection<Task<ProcessResult?>> Begin()
     {
-        var calls = new BlockingCollection<Task<ProcessResult>>();
+        var calls = new BlockingCollection<Task<ProcessResult?>>();
         new Thread(() =>
         {
             foreach (var call in calls.GetConsumingEnumerable())
@@ -87,11 +104,16 @@ internal static partial class Nftables
         return calls;
     }
 
-    private static ProcessResult Run(string commands)
+    /// <returns>Null if the library cannot be used now.</returns>
+    private static ProcessResult? Run(string commands, int descriptorLimit)
     {
         var context = Open();
         try
         {
+            // The context has opened its socket, so that is among them.
+            if (ListDescriptors().Any(descriptor => descriptor >= descriptorLimit))
+                return null;
+
             SetOutputFlags(context, StatelessJson);
             var isOk = BufferOutput(context) == 0 && BufferErrors(context) == 0 && RunCommands(context, commands) == 0;
             return new ProcessResult(
@@ -105,6 +127,13 @@ internal static partial class Nftables
             Close(context);
         }
     }
+
+    private static FileSystemEnumerable<int> ListDescriptors() =>
+        new(
+            "/proc/self/fd",
+            static (ref entry) => int.Parse(entry.FileName, CultureInfo.InvariantCulture),
+            new EnumerationOptions { AttributesToSkip = 0 }
+        );
 
     private static nint Open()
     {
