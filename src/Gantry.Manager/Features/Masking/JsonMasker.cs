@@ -17,6 +17,9 @@ internal sealed class JsonMasker(StateStore store, StackValueCache cache, Caller
     private Snapshot _state = store.Current;
     private List<StackValues>? _all;
 
+    /// <summary>Whether the object that is being written is, or is inside, one of a removed stack.</summary>
+    private bool _isInForgotten;
+
     public void Mask(ReadOnlyMemory<byte> json, IBufferWriter<byte> output)
     {
         // A stream outlasts deploys.
@@ -54,14 +57,49 @@ internal sealed class JsonMasker(StateStore store, StackValueCache cache, Caller
             return;
         }
 
+        var wasInForgotten = _isInForgotten;
+        _isInForgotten |= IsOfRemovedStack(value);
         writer.WriteStartObject();
         foreach (var member in value.EnumerateObject())
         {
+            var hidesAll = _isInForgotten && MaskRules.MayQuoteContainer(member.Name);
             writer.WritePropertyName(member.Name);
-            Write(writer, member.Value, MaskRules.Select(value, member, stack is not null), stack);
+            Write(
+                writer,
+                member.Value,
+                hidesAll ? MaskRule.Always : MaskRules.Select(value, member, stack is not null),
+                stack
+            );
         }
 
         writer.WriteEndObject();
+        _isInForgotten = wasInForgotten;
+    }
+
+    /// <summary>
+    /// Whether this is a deployment, an event or a notification that has outlived its stack, whose values are therefore
+    /// unknown. An event with an actor describes a request, and quotes no container.
+    /// </summary>
+    private bool IsOfRemovedStack(JsonElement value)
+    {
+        var timeName = value.TryGetProperty("failures"u8, out _) ? "createdAt"u8 : "at"u8;
+        if (
+            !value.TryGetProperty(timeName, out var time)
+            || time.ValueKind != JsonValueKind.String
+            || !time.TryGetDateTimeOffset(out var at)
+        )
+            return false;
+        if (value.TryGetProperty("actor"u8, out var actor) && actor.ValueKind == JsonValueKind.String)
+            return false;
+        return ListStacks(value)
+            .Any(name => !CanExec(name) && (_state.FindStack(name) is not { } stack || stack.CreatedAt > at));
+    }
+
+    private static IEnumerable<string> ListStacks(JsonElement value)
+    {
+        if (value.TryGetProperty("alert"u8, out var alert) && alert.TryGetProperty("stacks"u8, out var stacks))
+            return stacks.EnumerateArray().Select(name => name.GetString()!);
+        return FindStack(value) is { } stack ? [stack] : [];
     }
 
     // In the list syntax of labels, the name can have a variable too.

@@ -63,9 +63,16 @@ internal static partial class MaskRules
         var isConfigContent = member.NameEquals("value"u8) && parent.TryGetProperty("usedBy"u8, out _);
         if (isConfigContent)
             return MaskRule.File;
+        // These are single words that no client parses.
+        if (hasStack && member.Name is "user" or "groupAdd" or "maintenance" or "workingDir")
+            return MaskRule.Message;
         var rule = RulesByMember.GetValueOrDefault(member.Name);
         return rule == MaskRule.UnlessLiteral && !hasStack ? MaskRule.KnownValues : rule;
     }
+
+    /// <summary>Whether a member of a deployment, an event or a notification can contain what a container has printed.</summary>
+    public static bool MayQuoteContainer(string member) =>
+        member is "blocked" or "healthOutput" or "message" or "output" or "reason";
 
     /// <summary>Whether clients may parse the text: as a state, a number, an address, a duration or a time.</summary>
     public static bool IsToken(string text) => TokenRegex().IsMatch(text);

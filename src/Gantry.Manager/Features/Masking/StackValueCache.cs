@@ -31,6 +31,9 @@ internal sealed class StackValueCache(DataKeyCipher cipher)
         [
             .. services.Select(service => service.Spec),
             .. revisions.SelectMany(r => r.Services),
+            .. services.SelectMany(service =>
+                state.GetRevisions(service.Id).Select(r => service.FileSpec with { Container = r.Container })
+            ),
         ];
         var values = new StackValues(
             canRead ? [.. revisions.Select(TryOpen).OfType<Bundle>()] : [],

@@ -94,6 +94,38 @@ public sealed class MaskingTests
     }
 
     [Fact]
+    public async Task Values_stay_hidden_after_their_stack_is_removed_and_after_it_is_created_again()
+    {
+        await using var rig = await StartRigAsync();
+        var viewer = await UserTests.CreateTokenAsync(rig, "vera", "viewer");
+        await rig.CallAsync(StackApi.Remove.Bind("shop"));
+        await rig.WaitUntilFinishedAsync();
+        Assert.DoesNotContain(Marker, await ReadAsync(rig, "/v1/events", viewer), StringComparison.Ordinal);
+
+        (await rig.DeployAsync("shop", ApiRig.Compose("services: {web: {image: 'web:1'}}"))).Dispose();
+
+        Assert.DoesNotContain(Marker, await ReadAsync(rig, "/v1/events", viewer), StringComparison.Ordinal);
+        Assert.Contains(Marker, await ReadAsync(rig, "/v1/events", authorization: null), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_value_that_an_update_has_set_stays_hidden_after_the_next_one()
+    {
+        await using var rig = await StartRigAsync();
+        var viewer = await UserTests.CreateTokenAsync(rig, "vera", "viewer");
+        foreach (var value in (string[])["zq7first", "zq7second"])
+            await rig.CallAsync(
+                ServiceApi.Update.Bind(
+                    "shop_web",
+                    new ServiceUpdateRequest { EnvAdd = new Dictionary<string, string> { ["P"] = value } }
+                )
+            );
+        await RecordEventAsync(rig, "shop_web.1 failed: zq7first is wrong");
+
+        Assert.DoesNotContain(Marker, await ReadAsync(rig, "/v1/events", viewer), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_viewer_sees_images_hosts_ports_counts_and_what_the_file_has_without_variables()
     {
         await using var rig = await StartRigAsync();
