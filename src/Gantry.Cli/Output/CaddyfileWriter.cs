@@ -109,6 +109,7 @@ internal static class CaddyfileWriter
                 ("forward_auth", options.ForwardAuth is not null),
                 ("basic_auth", options.NeedsPassword()),
                 ("health", options.Health is not null),
+                ("plain_http", options is { AllowsHttp: true, Tls: not null }),
                 ("rate_limit", options.RateLimit is not null),
                 ("redirect_regex", options.RedirectRegex is not null),
                 ("replace", options.Replace is not null),
