@@ -20,8 +20,8 @@ internal sealed class TaskSocketStream : NetworkStream
     private const int BytesAckedOffset = 120;
     private const int BytesReceivedOffset = 128;
 
-    /// <summary>The time after which keep-alive gives up on an idle connection too.</summary>
-    private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(30);
+    /// <summary>How long the node of a task that has left its route may acknowledge nothing. A node is down by then.</summary>
+    private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan SilenceCheckInterval = TimeSpan.FromSeconds(2);
 
