@@ -1,4 +1,5 @@
 using System.Net;
+using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 
@@ -22,12 +23,20 @@ internal sealed class BudgetedConnection(
     /// <summary>Kestrel reads on while a request waits for a thread, so a body can arrive before its request begins.</summary>
     private const int MaxEarlyBytes = 1 << 20;
 
+    /// <summary>Roughly a stream of HTTP/2 with the end of its response.</summary>
+    private const int UnsentResponseBytes = 12 << 10;
+
+    private const int MaxTurns = 16;
+
     private readonly Lock _lock = new();
 
     /// <summary>The open requests that are not exempt.</summary>
     private readonly List<BudgetedRequest> _charged = [];
+
+    /// <summary>The streams of HTTP/2 whose request has ended without being exempt, until their last frame is sent.</summary>
+    private HashSet<int>? _unsentStreams;
     private int _exemptRequests;
-    private long _headerBytes;
+    private long _extraBytes;
     private long _maxBodyBytes;
     private long _receivedBytes;
     private long _totalBytes;
@@ -41,6 +50,18 @@ internal sealed class BudgetedConnection(
     private ConnectionUsage _usage;
 
     public EndPoint? RemoteEndPoint => context.RemoteEndPoint;
+
+    /// <inheritdoc cref="ConnectionBudget.WaitForTurnAsync" path="/summary"/>
+    public ConcurrencyLimiter Turns
+    {
+        get
+        {
+            lock (_lock)
+                return field ??= new(
+                    new ConcurrencyLimiterOptions { PermitLimit = MaxTurns, QueueLimit = int.MaxValue }
+                );
+        }
+    }
 
     public ConnectionUsage Usage
     {
@@ -77,7 +98,7 @@ internal sealed class BudgetedConnection(
         lock (_lock)
         {
             _charged.Add(request);
-            _headerBytes += request.HeaderBytes;
+            _extraBytes += request.ExtraBytes;
             _maxBodyBytes += request.MaxBodyBytes;
             _discardedBytes = 0;
             request.Start = _totalBytes - _receivedBytes;
@@ -86,6 +107,20 @@ internal sealed class BudgetedConnection(
 
         budget.Enforce();
         return request;
+    }
+
+    public void Charge(BudgetedRequest request, long bytes)
+    {
+        lock (_lock)
+        {
+            if (!_charged.Contains(request))
+                return;
+            request.ExtraBytes += bytes;
+            _extraBytes += bytes;
+            UpdateUsage();
+        }
+
+        budget.Enforce();
     }
 
     public void Exempt(BudgetedRequest request)
@@ -104,8 +139,11 @@ internal sealed class BudgetedConnection(
 
     public void End(BudgetedRequest request)
     {
+        var unsentStream = request.IsExempt ? null : request.FindOpenStream();
         lock (_lock)
         {
+            if (unsentStream is { } id)
+                (_unsentStreams ??= []).Add(id);
             if (request.IsExempt)
                 _exemptRequests--;
             if (request.Http1BodyBytes is { } length)
@@ -122,6 +160,17 @@ internal sealed class BudgetedConnection(
 
         if (request.IsExempt)
             parent?.AddExemptStreams(-1);
+        else
+            budget.Enforce();
+    }
+
+    public void EndStream(int id)
+    {
+        lock (_lock)
+        {
+            if (_unsentStreams?.Remove(id) is true)
+                UpdateUsage();
+        }
     }
 
     public void ReportProgress(long keptBytes)
@@ -205,7 +254,7 @@ internal sealed class BudgetedConnection(
     {
         if (!_charged.Remove(request))
             return false;
-        _headerBytes -= request.HeaderBytes;
+        _extraBytes -= request.ExtraBytes;
         _maxBodyBytes -= request.MaxBodyBytes;
         _receivedBytes = Math.Min(_receivedBytes, _maxBodyBytes);
         return true;
@@ -213,14 +262,14 @@ internal sealed class BudgetedConnection(
 
     private void UpdateUsage()
     {
-        var heldBytes = _receivedBytes + _unfinishedHeaderBytes;
+        var heldBytes = _receivedBytes + _unfinishedHeaderBytes + ((_unsentStreams?.Count ?? 0) * UnsentResponseBytes);
         if (_exemptRequests > 0)
         {
             _receivedBytes = Math.Min(_receivedBytes, _maxBodyBytes + MaxEarlyBytes);
             heldBytes = Math.Min(_receivedBytes, _maxBodyBytes);
         }
 
-        var bytes = Math.Max(0, heldBytes + _headerBytes - FreeBytes);
+        var bytes = Math.Max(0, heldBytes + _extraBytes - FreeBytes);
         var usage = _isClosed ? default : new ConnectionUsage(bytes, _exemptRequests == 0 ? 1 : 0, _since);
         budget.Add(usage.Bytes - _usage.Bytes, usage.Connections - _usage.Connections);
         _usage = usage;

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace Gantry.Http;
 
@@ -27,23 +28,29 @@ internal sealed class BudgetedRequest
             return;
         }
 
-        HeaderBytes = StreamBytes + http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Length;
+        ExtraBytes = StreamBytes + http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Length;
         foreach (var (name, values) in request.Headers)
         {
             foreach (var value in values)
-                HeaderBytes += name.Length + value!.Length;
+                ExtraBytes += name.Length + value!.Length;
         }
     }
 
     public BudgetedConnection Connection { get; }
 
-    /// <summary>For HTTP/2, whose headers are larger in memory than on the wire; otherwise 0.</summary>
-    public long HeaderBytes { get; }
+    /// <summary>What it holds besides the bytes on the wire: the headers of HTTP/2, and what was charged. Guarded by the connection's lock.</summary>
+    public long ExtraBytes { get; set; }
 
     public long MaxBodyBytes { get; }
 
     /// <summary>The announced length of an HTTP/1 body, which the server reads even after its response.</summary>
     public long? Http1BodyBytes { get; }
+
+    /// <summary>The stream of HTTP/2 on which the response has yet to be sent; null if there is none.</summary>
+    public int? FindOpenStream() =>
+        HttpProtocol.IsHttp2(_http.Request.Protocol) && !_http.RequestAborted.IsCancellationRequested
+            ? _http.Features.GetRequiredFeature<IHttp2StreamIdFeature>().StreamId
+            : null;
 
     /// <summary>How many bytes the connection had received before this request.</summary>
     public long Start { get; set; }

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Http;
@@ -40,6 +41,20 @@ public sealed partial class ConnectionBudget(int maxConnections, TimeProvider ti
     public static void ReportProgress(HttpContext http, long keptBytes) =>
         http.Features.Get<BudgetedRequest>()?.Connection.ReportProgress(keptBytes);
 
+    /// <summary>Adds memory that the server holds for a request until it ends or becomes exempt, such as its response.</summary>
+    public static void Charge(HttpContext http, long bytes)
+    {
+        if (http.Features.Get<BudgetedRequest>() is { } request)
+            request.Connection.Charge(request, bytes);
+    }
+
+    /// <summary>Limits how many requests of one connection do expensive work at once. The others wait, and stay charged.</summary>
+    /// <returns>Ends the turn. It may be disposed more than once.</returns>
+    public static async Task<IDisposable?> WaitForTurnAsync(HttpContext http) =>
+        http.Features.Get<BudgetedRequest>() is { } request
+            ? await request.Connection.Turns.AcquireAsync(cancellationToken: http.RequestAborted)
+            : null;
+
     /// <summary>Lets a request that is served inside the process exempt the one that has caused it.</summary>
     public static void Share(HttpContext from, HttpContext to) => to.Features.Set(from.Features.Get<BudgetedRequest>());
 
@@ -58,20 +73,46 @@ public sealed partial class ConnectionBudget(int maxConnections, TimeProvider ti
         }
     }
 
+    /// <summary>The first middleware after TLS. See <see cref="WatchHttp2"/>.</summary>
+    public static Task ServeTlsConnectionAsync(ConnectionContext context, int maxHeaderBytes, ConnectionDelegate next)
+    {
+        var protocol = context.Features.GetRequiredFeature<ITlsApplicationProtocolFeature>().ApplicationProtocol;
+        if (protocol.Span.SequenceEqual("h2"u8))
+            WatchHttp2(context, maxHeaderBytes);
+        return next(context);
+    }
+
     /// <summary>
-    /// Charges unfinished headers on a connection of HTTP/2. Call it after TLS, on a server that allows large headers.
+    /// Charges what a connection of HTTP/2 holds outside its requests: a block of headers that is not finished, of which a few
+    /// compressed bytes can stand for the limit, and responses that the client does not let the server send.
     /// </summary>
-    public static void WatchHttp2Headers(ConnectionContext context, int maxHeaderBytes)
+    public static void WatchHttp2(ConnectionContext context, int maxHeaderBytes)
     {
         var connection = context.Features.GetRequiredFeature<BudgetedConnection>();
-        var watcher = new Http2HeaderWatcher();
-        CountingPipeReader.Attach(context, received =>
+        var isInBlock = false;
+        var received = new Http2FrameReader(Http2FrameReader.ClientPrefaceBytes, frame =>
         {
-            var wasInBlock = watcher.IsInBlock;
-            watcher.Read(received);
-            if (watcher.IsInBlock != wasInBlock)
-                connection.SetUnfinishedHeaders(watcher.IsInBlock ? maxHeaderBytes : 0);
+            if (frame.IsReset)
+                connection.EndStream(frame.StreamId);
+            if (!frame.HasHeaders || isInBlock != frame.EndsHeaders)
+                return;
+            isInBlock = !frame.EndsHeaders;
+            connection.SetUnfinishedHeaders(isInBlock ? maxHeaderBytes : 0);
         });
+        var sent = new Http2FrameReader(prefaceBytes: 0, frame =>
+        {
+            if (frame.EndsStream)
+                connection.EndStream(frame.StreamId);
+        });
+        CountingPipeReader.Attach(context, bytes =>
+        {
+            foreach (var segment in bytes)
+                received.Read(segment.Span);
+        });
+        context.Transport = new DuplexPipe(
+            context.Transport.Input,
+            new Http2FrameWriter(context.Transport.Output, sent)
+        );
     }
 
     /// <summary>The first middleware for connections.</summary>

@@ -17,7 +17,7 @@ internal sealed class CountingPipeReader(PipeReader inner, Action<ReadOnlySequen
     public static CountingPipeReader Attach(ConnectionContext connection, Action<ReadOnlySequence<byte>> onReceived)
     {
         var reader = new CountingPipeReader(connection.Transport.Input, onReceived);
-        connection.Transport = new Transport(reader, connection.Transport.Output);
+        connection.Transport = new DuplexPipe(reader, connection.Transport.Output);
         return reader;
     }
 
@@ -59,6 +59,4 @@ internal sealed class CountingPipeReader(PipeReader inner, Action<ReadOnlySequen
         if (buffer.Length > UnconsumedBytes)
             onReceived(buffer.Slice(UnconsumedBytes));
     }
-
-    private sealed record Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

@@ -1,47 +1,43 @@
-using System.Buffers;
+using System.Buffers.Binary;
 
 namespace Gantry.Http;
 
-/// <summary>
-/// Follows the frames that an HTTP/2 client sends, to notice a block of headers that it leaves unfinished. Compression lets a
-/// few bytes of such a block stand for a megabyte, and Kestrel reports a request only when its block is complete.
-/// source: RFC 9113, 3.4, 4.1 and 6.10
-/// </summary>
-internal sealed class Http2HeaderWatcher
+/// <summary>Follows the frames in one direction of an HTTP/2 connection. source: RFC 9113, 3.4 and 4.1</summary>
+/// <param name="prefaceBytes">What comes before the first frame.</param>
+/// <param name="onFrame">Called when a frame is complete.</param>
+internal sealed class Http2FrameReader(int prefaceBytes, Action<Http2Frame> onFrame)
 {
-    private const int PrefaceBytes = 24;
+    public const int ClientPrefaceBytes = 24;
+
     private const int FrameHeaderBytes = 9;
-    private const byte HeadersFrame = 0x1;
-    private const byte ContinuationFrame = 0x9;
-    private const byte EndHeadersFlag = 0x4;
 
     private readonly byte[] _header = new byte[FrameHeaderBytes];
     private int _headerLength;
-    private long _payloadBytes = PrefaceBytes;
+    private int _payloadBytes = prefaceBytes;
 
-    /// <summary>Whether the complete frames so far end inside a block of headers.</summary>
-    public bool IsInBlock { get; private set; }
-
-    public void Read(ReadOnlySequence<byte> received)
+    public void Read(ReadOnlySpan<byte> bytes)
     {
-        var reader = new SequenceReader<byte>(received);
-        while (!reader.End)
+        while (!bytes.IsEmpty)
         {
+            var count = Math.Min(_payloadBytes > 0 ? _payloadBytes : FrameHeaderBytes - _headerLength, bytes.Length);
             if (_payloadBytes > 0)
-            {
-                var skipped = Math.Min(_payloadBytes, reader.Remaining);
-                reader.Advance(skipped);
-                _payloadBytes -= skipped;
-            }
-            else if (reader.TryRead(out _header[_headerLength++]) && _headerLength == FrameHeaderBytes)
-            {
-                _headerLength = 0;
-                _payloadBytes = (_header[0] << 16) | (_header[1] << 8) | _header[2];
-            }
+                _payloadBytes -= count;
+            else
+                ReadHeader(bytes[..count]);
+            bytes = bytes[count..];
 
-            var isFrameComplete = _payloadBytes == 0 && _headerLength == 0;
-            if (isFrameComplete && (_header[3] is HeadersFrame or ContinuationFrame))
-                IsInBlock = (_header[4] & EndHeadersFlag) == 0;
+            if (_payloadBytes > 0 || _headerLength < FrameHeaderBytes)
+                continue;
+            _headerLength = 0;
+            onFrame(new Http2Frame(_header[3], _header[4], BinaryPrimitives.ReadInt32BigEndian(_header.AsSpan(5))));
         }
+    }
+
+    private void ReadHeader(ReadOnlySpan<byte> part)
+    {
+        part.CopyTo(_header.AsSpan(_headerLength));
+        _headerLength += part.Length;
+        if (_headerLength == FrameHeaderBytes)
+            _payloadBytes = (_header[0] << 16) | (_header[1] << 8) | _header[2];
     }
 }

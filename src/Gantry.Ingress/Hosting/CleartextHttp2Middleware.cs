@@ -59,7 +59,7 @@ internal sealed class CleartextHttp2Middleware
         }
 
         if (isHttp2)
-            ConnectionBudget.WatchHttp2Headers(connection, _limits.MaxRequestHeadersTotalSize);
+            ConnectionBudget.WatchHttp2(connection, _limits.MaxRequestHeadersTotalSize);
         await (isHttp2 ? _serveHttp2! : next)(connection);
     }
 

@@ -13,7 +13,6 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -164,21 +163,16 @@ public sealed partial class IngressServer(
                 UseConnectionMiddleware(listen);
                 listen.Use(next => connection => ClientHello.PeekAsync(connection, next));
                 listen.UseHttps(_certificates.Handshakes);
-                listen.Use(next => connection => WatchHeadersAsync(connection, kestrel.Limits, next));
+                listen.Use(next =>
+                    connection =>
+                        ConnectionBudget.ServeTlsConnectionAsync(
+                            connection,
+                            kestrel.Limits.MaxRequestHeadersTotalSize,
+                            next
+                        )
+                );
             });
         }
-    }
-
-    private static Task WatchHeadersAsync(
-        ConnectionContext connection,
-        KestrelServerLimits limits,
-        ConnectionDelegate next
-    )
-    {
-        var protocol = connection.Features.GetRequiredFeature<ITlsApplicationProtocolFeature>().ApplicationProtocol;
-        if (protocol.Span.SequenceEqual("h2"u8))
-            ConnectionBudget.WatchHttp2Headers(connection, limits.MaxRequestHeadersTotalSize);
-        return next(connection);
     }
 
     private void UseConnectionMiddleware(ListenOptions listen) =>

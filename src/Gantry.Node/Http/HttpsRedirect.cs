@@ -56,9 +56,9 @@ internal static partial class HttpsRedirect
         {
             connection.Abort();
         }
-        catch (ConnectionResetException)
+        catch (Exception ex) when (ex is ConnectionResetException or ConnectionAbortedException)
         {
-            // Scanners and load balancers check whether the port is open and then disconnect.
+            // Scanners and load balancers check whether the port is open and then disconnect. The budget ends others.
         }
 
         return false;

@@ -181,6 +181,14 @@ internal sealed class ServerListeners : IAsyncDisposable
             UseBudget(listen);
             listen.Use(next => connection => HttpsRedirect.InvokeAsync(connection, next));
             listen.UseHttps(certificate.Handshakes);
+            listen.Use(next =>
+                connection =>
+                    ConnectionBudget.ServeTlsConnectionAsync(
+                        connection,
+                        kestrel.Limits.MaxRequestHeadersTotalSize,
+                        next
+                    )
+            );
         }
     }
 

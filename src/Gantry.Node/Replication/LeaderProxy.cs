@@ -3,6 +3,7 @@ using System.Text;
 using Gantry.Http;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Transport;
+using Gantry.Manager.Transport.OpenApi;
 using Gantry.Model.Managers;
 using Gantry.Model.Networks;
 using Gantry.Worker.Session.Https;
@@ -20,6 +21,9 @@ internal sealed class LeaderProxy(IHttpForwarder forwarder, HttpsManagerClient n
     /// <summary>How long a former leader may take to answer a request that cannot be repeated.</summary>
     private static readonly TimeSpan ResponseGrace = TimeSpan.FromSeconds(1);
 
+    /// <summary>Roughly what a TLS connection to the leader and the buffers of a request take.</summary>
+    private const int ForwardedRequestBytes = 32 << 10;
+
     private static readonly ForwarderRequestConfig Config = new()
     {
         Version = HttpVersion.Version11,
@@ -33,10 +37,12 @@ internal sealed class LeaderProxy(IHttpForwarder forwarder, HttpsManagerClient n
     /// <returns>False if the request is unanswered, and can safely be sent again.</returns>
     public async Task<bool> TryForwardAsync(HttpContext http, LeaderContact leader)
     {
+        // Each forwarded request takes a connection to the leader, and one of HTTP/2 can bring a thousand.
+        using var turn = await ConnectionBudget.WaitForTurnAsync(http);
         PrepareBody(http);
         var isRepeatable =
             HttpMethods.IsGet(http.Request.Method) || http.Request.Headers.ContainsKey("Idempotency-Key");
-        var transformer = new Transformer();
+        var transformer = new Transformer(turn);
         using var abandon = new CancellationTokenSource();
         await using var replaced = leader.Replaced.Register(() =>
             abandon.CancelAfter(isRepeatable ? TimeSpan.Zero : ResponseGrace)
@@ -81,12 +87,13 @@ internal sealed class LeaderProxy(IHttpForwarder forwarder, HttpsManagerClient n
         var request = http.Request;
         if (request.Body is ReplayableBody)
             return;
+        ConnectionBudget.Charge(http, ForwardedRequestBytes);
         if (http.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == false)
         {
             // The HTTP client repeats a request without content by itself if the connection ends.
             if (!HttpMethods.IsGet(request.Method) && !HttpMethods.IsConnect(request.Method))
                 request.ContentLength = 0;
-            ConnectionBudget.Exempt(http);
+            ExemptUnlessPublic(http);
             return;
         }
 
@@ -96,8 +103,15 @@ internal sealed class LeaderProxy(IHttpForwarder forwarder, HttpsManagerClient n
         request.Body = new ReplayableBody(request.Body)
         {
             OnProgress = keptBytes => ConnectionBudget.ReportProgress(http, keptBytes),
-            OnEnd = () => ConnectionBudget.Exempt(http),
+            OnEnd = () => ExemptUnlessPublic(http),
         };
+    }
+
+    // The leader sends these large files to anybody.
+    private static void ExemptUnlessPublic(HttpContext http)
+    {
+        if (!ApiExplorer.IsForDocument(http.Request) && !ApiExplorer.IsForPage(http.Request))
+            ConnectionBudget.Exempt(http);
     }
 
     // Connections of an earlier term may be dead. Disposing their pool lets requests in progress finish.
@@ -118,7 +132,7 @@ internal sealed class LeaderProxy(IHttpForwarder forwarder, HttpsManagerClient n
         }
     }
 
-    private sealed class Transformer : HttpTransformer
+    private sealed class Transformer(IDisposable? turn) : HttpTransformer
     {
         public bool IsNotLeader { get; private set; }
 
@@ -154,9 +168,14 @@ internal sealed class LeaderProxy(IHttpForwarder forwarder, HttpsManagerClient n
             if (IsNotLeader || !await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken))
                 return false;
 
+            // A stream can last for hours, and only clients with credentials get one.
+            var isStream = proxyResponse is { IsSuccessStatusCode: true, Headers.TransferEncodingChunked: true };
+            if (isStream || proxyResponse?.StatusCode == HttpStatusCode.SwitchingProtocols)
+                turn?.Dispose();
+
             // A client waits for the headers of a stream, whose first data may take long.
             // The flush must not throw: YARP would then try to clear a response that has started.
-            if (proxyResponse is { IsSuccessStatusCode: true, Headers.TransferEncodingChunked: true })
+            if (isStream)
                 await httpContext.Response.Body.FlushAsync(CancellationToken.None);
             return true;
         }

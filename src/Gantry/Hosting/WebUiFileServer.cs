@@ -1,5 +1,6 @@
-using System.IO.Compression;
 using System.Security.Cryptography;
+using System.Text;
+using Gantry.Http;
 using Gantry.Manager.Features.RegistryApi;
 using Gantry.Manager.Transport.OpenApi;
 using Microsoft.AspNetCore.Http;
@@ -72,14 +73,14 @@ internal static class WebUiFileServer
 
     private static async Task SendPageAsync(HttpContext http, Stream index)
     {
-        using var reader = new StreamReader(new BrotliStream(index, CompressionMode.Decompress));
+        await using var opened = index;
         var nonce = RandomNumberGenerator.GetHexString(32);
         AddSecurityHeaders(http.Response, $"{Policy}; style-src 'self' 'nonce-{nonce}'").CacheControl = "no-cache";
         http.Response.ContentType = "text/html; charset=utf-8";
-        await http.Response.WriteAsync(
-            (await reader.ReadToEndAsync(http.RequestAborted)).Replace(NonceMark, nonce, StringComparison.Ordinal),
-            http.RequestAborted
-        );
+        var template = Encoding.UTF8.GetString(PublicContent.Decompress(Index, opened));
+        var page = Encoding.UTF8.GetBytes(template.Replace(NonceMark, nonce, StringComparison.Ordinal));
+        ConnectionBudget.Charge(http, page.Length);
+        await PublicContent.SendAsync(http, page);
     }
 
     private static async Task SendAsync(HttpContext http, string path, Stream file)
@@ -100,16 +101,6 @@ internal static class WebUiFileServer
         }
 
         http.Response.ContentType = Types.GetValueOrDefault(Path.GetExtension(path), "application/octet-stream");
-        headers.Vary = "Accept-Encoding";
-        if (http.Request.Headers.AcceptEncoding.ToString().Contains("br", StringComparison.Ordinal))
-        {
-            headers.ContentEncoding = "br";
-            headers.ContentLength = opened.Length;
-            await opened.CopyToAsync(http.Response.Body, http.RequestAborted);
-            return;
-        }
-
-        await using var plain = new BrotliStream(opened, CompressionMode.Decompress);
-        await plain.CopyToAsync(http.Response.Body, http.RequestAborted);
+        await PublicContent.SendCompressedAsync(http, path, opened);
     }
 }

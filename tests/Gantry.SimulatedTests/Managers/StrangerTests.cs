@@ -30,6 +30,26 @@ public sealed class StrangerTests
         await cluster.RunAsync("node ls", on: cluster.Nodes[^1]);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Responses_that_a_stranger_does_not_read_lose_their_connection(int managers)
+    {
+        await using var cluster = await TestCluster.StartAsync(managers, managers);
+        using var http = CreateClient(cluster, cluster.Nodes[^1]);
+        var unread = Enumerable
+            .Range(0, 1_000)
+            .Select(_ => http.GetAsync("/openapi/v1.json", HttpCompletionOption.ResponseHeadersRead, Ct))
+            .ToList();
+
+        await Task.WhenAll(unread.Cast<Task>())
+            .WaitAsync(TimeSpan.FromMinutes(1), TimeProvider.System, Ct)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+        Assert.Contains(unread, request => request.IsFaulted);
+        await cluster.RunAsync("node ls", on: cluster.Nodes[^1]);
+    }
+
     [Fact]
     public async Task A_follower_passes_a_header_in_UTF8_on_instead_of_trying_again_and_again()
     {

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Gantry.SystemTests.Labs;
 using Gantry.SystemTests.Testing;
-using Gantry.Testing;
 using Gantry.Testing.Docker;
 
 namespace Gantry.SystemTests.Network;

@@ -76,7 +76,7 @@ public sealed class ConnectionBudgetTests : IAsyncLifetime
                 {
                     _accepted.Writer.TryWrite(true);
                     if (protocols == HttpProtocols.Http2)
-                        ConnectionBudget.WatchHttp2Headers(connection, LargeBytes);
+                        ConnectionBudget.WatchHttp2(connection, LargeBytes);
                     return next(connection);
                 }
             );
@@ -123,6 +123,27 @@ public sealed class ConnectionBudgetTests : IAsyncLifetime
         var clients = new List<TcpClient>();
         for (var count = 0; count < 3; count++)
             clients.Add(await SendAsync(start, isHttp2: true));
+
+        await await Task.WhenAny(clients.Select(ReadAsync));
+    }
+
+    [Fact]
+    public async Task Responses_of_HTTP2_count_until_they_are_sent()
+    {
+        const int requests = 2 * MaxBytes / (12 << 10);
+        using var reading = CreateClient(HttpVersion.Version20);
+        for (var count = 0; count < requests; count++)
+            Assert.Equal("short", await reading.GetStringAsync("/short", Ct));
+        await _accepted.Reader.ReadAsync(Ct);
+        Assert.False(_accepted.Reader.TryRead(out _));
+
+        // The preface, settings with a window of 0 for each stream, and complete requests.
+        var stalled = new StringBuilder("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\u0006\u0004\0\0\0\0\0\0\u0004\0\0\0\0");
+        for (var stream = 1; stream < requests; stream += 2)
+            stalled.Append($"\0\0\u000d\u0001\u0005\0\0\0{(char)stream}\u0082\u0086\u0004\u0006/short\u0001\u0001a");
+        var clients = new List<TcpClient>();
+        for (var count = 0; count < 2; count++)
+            clients.Add(await SendAsync(stalled.ToString(), isHttp2: true));
 
         await await Task.WhenAny(clients.Select(ReadAsync));
     }
@@ -247,6 +268,8 @@ public sealed class ConnectionBudgetTests : IAsyncLifetime
             return;
         }
 
+        if (http.Request.Path == "/short")
+            await http.Response.WriteAsync("short", Ct);
         var buffer = new byte[4096];
         long total = 0;
         int count;

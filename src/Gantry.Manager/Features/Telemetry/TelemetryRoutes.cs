@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Gantry.Http;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -13,6 +14,9 @@ namespace Gantry.Manager.Features.Telemetry;
 /// <summary>Serves the telemetry port. Anybody who can reach it may read it, so it exposes nothing secret.</summary>
 internal static class TelemetryRoutes
 {
+    /// <summary>What a scrape is taken to hold until its client has read it. Their real size is known too late.</summary>
+    private const int MetricsBytes = 512 << 10;
+
     public static void MapTelemetry(
         this WebApplication app,
         ServerRuntimeStatus runtimeStatus,
@@ -30,16 +34,28 @@ internal static class TelemetryRoutes
         Get(app, "/ready", "Readiness: whether the store, the worker and the engine work.", http =>
             ServeReadinessAsync(http, runtimeStatus)
         );
-        Get(app, "/metrics", "Metrics in Prometheus text format.", exporter.ServeMetricsAsync);
-        Get(app, "/metrics/etcd", "The metrics of this manager's etcd member.", async http =>
-            await WriteTextAsync(
-                http,
-                "text/plain; version=0.0.4; charset=utf-8",
-                await runtimeStatus.ReadEtcdMetrics(http.RequestAborted)
+        Get(app, "/metrics", "Metrics in Prometheus text format.", ChargeAsMetrics(exporter.ServeMetricsAsync));
+        Get(
+            app,
+            "/metrics/etcd",
+            "The metrics of this manager's etcd member.",
+            ChargeAsMetrics(async http =>
+                await WriteTextAsync(
+                    http,
+                    "text/plain; version=0.0.4; charset=utf-8",
+                    await runtimeStatus.ReadEtcdMetrics(http.RequestAborted)
+                )
             )
         );
         RouteMetadata.RequireOnAllRoutes(app);
     }
+
+    private static RequestDelegate ChargeAsMetrics(RequestDelegate serve) =>
+        http =>
+        {
+            ConnectionBudget.Charge(http, MetricsBytes);
+            return serve(http);
+        };
 
     private static void Get(WebApplication app, string pattern, string summary, RequestDelegate handler) =>
         app.MapMethods(pattern, [HttpMethods.Get, HttpMethods.Head], handler)

@@ -1,3 +1,4 @@
+using Gantry.Http;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Transport.OpenApi;
@@ -43,8 +44,6 @@ internal sealed class ApiExplorer(IServiceProvider services)
     {
         var document = await _document.Value;
         http.Response.ContentType = "application/json";
-        http.Response.ContentLength = document.Length;
-        if (!HttpMethods.IsHead(http.Request.Method))
-            await http.Response.Body.WriteAsync(document, http.RequestAborted);
+        await PublicContent.SendAsync(http, document);
     }
 }

@@ -1,4 +1,4 @@
-using System.IO.Compression;
+using Gantry.Http;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Transport.OpenApi;
@@ -23,31 +23,21 @@ internal static class SwaggerUiFileServer
     public static async Task SendAsync(HttpContext http, string name)
     {
         var file = name.Length == 0 ? "index.html" : name;
-        if (!Types.TryGetValue(file, out var type) || Open(http, file) is not { } content)
+        if (!Types.TryGetValue(file, out var type))
             throw ApiProblemFactory.CreateNotFound($"File '{file}' not found.");
 
-        await using (content)
-        {
-            http.Response.ContentType = type;
-            http.Response.ContentLength = content.CanSeek ? content.Length : null;
-            http.Response.Headers["Content-Security-Policy"] =
-                "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; frame-ancestors 'none'";
-            if (!HttpMethods.IsHead(http.Request.Method))
-                await content.CopyToAsync(http.Response.Body, http.RequestAborted);
-        }
-    }
+        http.Response.ContentType = type;
+        http.Response.Headers.ContentSecurityPolicy =
+            "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; frame-ancestors 'none'";
 
-    // The large files are compressed in the binary, and sent like that to all clients that can read it. Browsers say so
-    // over HTTPS only.
-    private static Stream? Open(HttpContext http, string file)
-    {
+        // The large files are compressed in the binary.
         var resources = typeof(SwaggerUiFileServer).Assembly;
-        if (resources.GetManifestResourceStream($"{Prefix}{file}.br") is not { } compressed)
-            return resources.GetManifestResourceStream(Prefix + file);
-        http.Response.Headers.Vary = "Accept-Encoding";
-        if (!http.Request.Headers.AcceptEncoding.ToString().Contains("br", StringComparison.OrdinalIgnoreCase))
-            return new BrotliStream(compressed, CompressionMode.Decompress);
-        http.Response.Headers.ContentEncoding = "br";
-        return compressed;
+        await using var compressed = resources.GetManifestResourceStream($"{Prefix}{file}.br");
+        await using var plain = resources.GetManifestResourceStream(Prefix + file);
+        await (
+            compressed is null
+                ? PublicContent.SendAsync(http, plain!)
+                : PublicContent.SendCompressedAsync(http, Prefix + file, compressed)
+        );
     }
 }
