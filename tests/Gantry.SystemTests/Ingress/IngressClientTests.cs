@@ -31,7 +31,9 @@ public sealed class IngressClientTests : IDisposable
         // Its messages contain the port.
         async Task<List<string>> RunLitmusAsync(int port)
         {
-            var output = await RunScriptAsync($"rm -rf served/*; litmus -k http://127.0.0.1:{port}/ || true");
+            var output = await RunScriptAsync(
+                $"curl -s -X MKCOL http://127.0.0.1:{port}/{port}; litmus -k http://127.0.0.1:{port}/{port}/ || true"
+            );
             return [.. Regex.Matches(output, @"\d+\. \w+\.* (pass|FAIL|SKIPPED|WARNING)").Select(match => match.Value)];
         }
     }
@@ -97,7 +99,7 @@ public sealed class IngressClientTests : IDisposable
         var served = _folder.CreateSubdirectory("served").FullName;
         return ProxyProcess.StartAsync(
             "rclone",
-            ["serve", .. arguments, served, "--addr", $"127.0.0.1:{_port}", "--dir-cache-time", "0s"],
+            ["serve", .. arguments, served, "--addr", $"127.0.0.1:{_port}"],
             _port,
             "localhost",
             Ct
