@@ -30,12 +30,19 @@ internal sealed record EtcdLaunch(
     /// <summary>Where the member is now, if the address of its machine may have changed since the promotion.</summary>
     public string? CurrentPeerUrl { get; init; }
 
+    /// <summary>A name in the member's certificate that no other member has. It is never resolved.</summary>
+    public string CertificateName => $"{Membership.MemberId}.invalid";
+
     /// <summary>Writes the member's certificate, and returns its command.</summary>
     public ProcessStartInfo Prepare(string[] launcher, DateTimeOffset now)
     {
         using var authority = X509Certificate2.CreateFromPem(Membership.Group.Authority, Membership.Group.Authority);
         using var peer = new ClusterCaKeys(authority).IssuePeer(
-            [new Uri(Membership.PeerUrl).DnsSafeHost, new Uri(CurrentPeerUrl ?? Membership.PeerUrl).DnsSafeHost],
+            [
+                new Uri(Membership.PeerUrl).DnsSafeHost,
+                new Uri(CurrentPeerUrl ?? Membership.PeerUrl).DnsSafeHost,
+                CertificateName,
+            ],
             now
         );
         DurableFile.Write(Folder.GetPath("ca.pem"), Encoding.ASCII.GetBytes(authority.ExportCertificatePem()));

@@ -1,7 +1,10 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Gantry.Host.Streams;
 using Gantry.Manager.State.Etcd;
@@ -19,6 +22,9 @@ namespace Gantry.Nodes.Replication;
 internal sealed partial class EtcdProcess(string[] launcher, TimeProvider time) : IEtcdProgram
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Delays the start of a member that has moved, if nothing answers at its old address.</summary>
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
 
     public string? FindBinary(ReplicationSettings settings, string dataDirectory) =>
         EtcdBinary.Find(settings, dataDirectory);
@@ -44,14 +50,55 @@ internal sealed partial class EtcdProcess(string[] launcher, TimeProvider time) 
         }
     }
 
-    // The kernel kills etcd when the thread that has started it ends, so that cannot be a thread of the pool.
-    public Task<string?> RunAsync(EtcdLaunch launch, CancellationToken ct) =>
-        Task.Factory.StartNew(
+    public async Task<string?> RunAsync(EtcdLaunch launch, CancellationToken ct)
+    {
+        // The leader would count what a clone confirms as stored by its original.
+        if (!launch.IsIsolated && await RunsElsewhereAsync(launch, ct))
+            return $"this member already runs at {launch.Membership.PeerUrl}";
+
+        // The kernel kills etcd when the thread that has started it ends, so that cannot be a thread of the pool.
+        return await Task.Factory.StartNew(
             () => Run(launch, ct),
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default
         );
+    }
+
+    /// <summary>Whether an etcd at the member's recorded address presents a certificate of this very member.</summary>
+    private async Task<bool> RunsElsewhereAsync(EtcdLaunch launch, CancellationToken ct)
+    {
+        var peer = new Uri(launch.Membership.PeerUrl);
+        var isSameMember = false;
+        try
+        {
+            await TimeoutRunner.RunAsync(ProbeTimeout, time, ReadCertificateAsync, ct);
+        }
+        catch (Exception ex) when (ex is SocketException or IOException or AuthenticationException or TimeoutException)
+        {
+            // The handshake never succeeds. Only the certificate matters.
+        }
+
+        return isSameMember;
+
+        async Task<bool> ReadCertificateAsync(CancellationToken token)
+        {
+            await using var tls = new SslStream(
+                await SocketDialer.ConnectTcpAsync(new DnsEndPoint(peer.IdnHost, peer.Port), token)
+            );
+            var options = new SslClientAuthenticationOptions
+            {
+                RemoteCertificateValidationCallback = (_, certificate, _, _) =>
+                {
+                    isSameMember =
+                        certificate is X509Certificate2 presented && presented.MatchesHostname(launch.CertificateName);
+                    return false;
+                },
+            };
+            await tls.AuthenticateAsClientAsync(options, token);
+            return isSameMember;
+        }
+    }
 
     private string? Run(EtcdLaunch launch, CancellationToken ct)
     {

@@ -34,6 +34,10 @@ public sealed class ClonedManagerTests
         clone.Start();
 
         await WaitForAsync("(gantry conditions || true) | grep node_cloned");
+        await cluster.WaitUntilAsync(
+            () => Task.FromResult(clone.Process.Log.Contains("already runs at", StringComparison.Ordinal)),
+            "the clone starts no etcd"
+        );
         await WaitForAsync("gantry network check");
 
         // Every write now needs the original's member.
