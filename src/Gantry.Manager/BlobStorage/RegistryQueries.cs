@@ -110,15 +110,5 @@ internal static class RegistryQueries
     /// <summary>Returns the references or IDs by which nodes ask for the images of a container.</summary>
     /// <param name="identity">The image that a service revision has on record, if any.</param>
     public static IEnumerable<string> GetPinnedImages(ContainerSpec container, string? identity = null) =>
-        container
-            .GetAuxiliaryImages()
-            .Prepend(
-                identity
-                    ?? container.BuiltImage
-                    ?? (
-                        container.ImageDigest is { } digest
-                            ? ImageReferenceParser.WithDigest(container.Image, digest)
-                            : container.Image
-                    )
-            );
+        container.GetAuxiliaryImages().Prepend(identity ?? container.GetImage().Identity ?? container.Image);
 }

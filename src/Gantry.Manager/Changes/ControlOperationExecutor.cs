@@ -18,6 +18,10 @@ internal sealed class ControlOperationExecutor(
 
     public Snapshot State => store.Current;
 
+    /// <summary>Reports a change that is refused before its transaction, and so has no plan.</summary>
+    public StackChangeReport Refuse(StackChangeOutcome refusal, RequestContext call) =>
+        new(refusal, call.IsDryRun, Revision);
+
     /// <param name="apply">
     /// Applies the change. It must be pure, because it may run several times, on the real transaction and on copies.
     /// </param>

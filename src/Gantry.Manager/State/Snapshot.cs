@@ -88,6 +88,10 @@ internal sealed class Snapshot
 
     public StackRevision? FindStackRevision(string stack, int number) => Tables.StackRevisions.Find(stack, number);
 
+    /// <summary>Returns the revision that a stack is meant to run; null if it has none.</summary>
+    public StackRevision? FindNewestRevision(string stack) =>
+        FindStack(stack) is { } found ? FindStackRevision(stack, found.Revision) : null;
+
     public IEnumerable<StackRevision> GetRevisions(string stack) => Tables.StackRevisions.GetByOwner(stack);
 
     public Service? Find(ServiceId id) => Tables.Services.Find(id.Value);

@@ -307,6 +307,16 @@ public sealed record ContainerSpec(string Image)
     /// <param name="volume">Full name.</param>
     public bool MountsVolume(string volume) =>
         GetVolumeNames().Any(name => Volumes.VolumeNameTemplate.Matches(name, volume));
+
+    public ResolvedImage GetImage() => new(Image, ImageDigest, BuiltImage);
+
+    public ContainerSpec WithImage(ResolvedImage image) =>
+        this with
+        {
+            Image = image.Name,
+            ImageDigest = image.Digest,
+            BuiltImage = image.UploadId,
+        };
 }
 
 /// <summary>The engine's log driver and its options.</summary>

@@ -31,10 +31,7 @@ public sealed record ServiceRevision(
     /// The exact image that the tag stands for: the one built by the client or resolved by the deploy, or else the one
     /// found by the first worker; null while unknown.
     /// </summary>
-    public string? ImageIdentity =>
-        Container.BuiltImage is { } built ? built
-        : Container.ImageDigest is { } digest ? ImageReferenceParser.WithDigest(Container.Image, digest)
-        : PinnedImage;
+    public string? ImageIdentity => Container.GetImage().Identity ?? PinnedImage;
 
     /// <summary>See <see cref="Tasks.ObservedTaskStatus.ImageContent"/>; null while unknown.</summary>
     public string? ImageContent { get; init; }

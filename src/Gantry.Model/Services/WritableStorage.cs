@@ -16,10 +16,7 @@ public static class WritableStorage
     public static string? FindUpgraded(ContainerSpec? previous, Service service)
     {
         var current = service.Container;
-        if (
-            (previous?.Image, previous?.ImageDigest, previous?.BuiltImage)
-            == (current.Image, current.ImageDigest, current.BuiltImage)
-        )
+        if (previous?.GetImage() == current.GetImage())
             return null;
         return GetAll(current)
             .Concat(service.GetAnonymousPaths(current).Select(path => $"the volume at {path}"))

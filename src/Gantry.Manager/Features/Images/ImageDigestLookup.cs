@@ -31,7 +31,7 @@ internal sealed class ImageDigestLookup(
 
     /// <param name="images">Names as written in files.</param>
     /// <param name="logins">Logins sent with the request; for other hosts those stored for the stack are used.</param>
-    public async Task<ResolvedImages> FindAsync(
+    public async Task<ImageLookupResults> FindAsync(
         IEnumerable<string> images,
         string stack,
         IReadOnlyList<RegistryLogin> logins,
@@ -40,7 +40,7 @@ internal sealed class ImageDigestLookup(
     {
         var requested = images.Distinct().Order(StringComparer.Ordinal).ToList();
         if (requested.Count == 0)
-            return ResolvedImages.None;
+            return ImageLookupResults.None;
 
         using var timeoutCts = new CancellationTokenSource(LookupTimeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
@@ -59,7 +59,7 @@ internal sealed class ImageDigestLookup(
                 );
         }
 
-        return new ResolvedImages(digests, warnings)
+        return new ImageLookupResults(digests, warnings)
         {
             Problems = requested
                 .Zip(results)
@@ -67,7 +67,7 @@ internal sealed class ImageDigestLookup(
                 .ToDictionary(pair => pair.First, pair => $"{pair.Second.Problem}"),
         };
 
-        async Task<ResolvedImage> ResolveThrottledAsync(string image)
+        async Task<ImageLookupResult> ResolveThrottledAsync(string image)
         {
             try
             {
@@ -83,13 +83,13 @@ internal sealed class ImageDigestLookup(
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
             {
-                return new ResolvedImage(Digest: null, $"No response within {LookupTimeout.TotalSeconds:0} s.");
+                return new ImageLookupResult(Digest: null, $"No response within {LookupTimeout.TotalSeconds:0} s.");
             }
         }
     }
 
     /// <param name="logins">See <see cref="FindAsync"/>.</param>
-    public async Task<ResolvedImage> ResolveAsync(
+    public async Task<ImageLookupResult> ResolveAsync(
         string image,
         string? stack,
         IReadOnlyList<RegistryLogin> logins,
@@ -98,8 +98,8 @@ internal sealed class ImageDigestLookup(
     {
         if (ClusterRegistry.Contains(image))
             return store.Current.FindRegistryImage(image) is { } manifest
-                ? new ResolvedImage(manifest.Descriptor.Digest)
-                : new ResolvedImage(Digest: null, "It is not in the cluster's registry.");
+                ? new ImageLookupResult(manifest.Descriptor.Digest)
+                : new ImageLookupResult(Digest: null, "It is not in the cluster's registry.");
 
         var host = ImageReferenceParser.GetRegistryHost(image);
         var own = logins.FirstOrDefault(l => l.Host == host)
@@ -112,15 +112,15 @@ internal sealed class ImageDigestLookup(
             : answer;
     }
 
-    private async Task<ResolvedImage> AskAsync(string image, RegistryLogin? login, CancellationToken ct)
+    private async Task<ImageLookupResult> AskAsync(string image, RegistryLogin? login, CancellationToken ct)
     {
         try
         {
-            return new ResolvedImage(await nodeClient.CallAnyAsync(new NodeCommand.ResolveImage(image, login), ct));
+            return new ImageLookupResult(await nodeClient.CallAnyAsync(new NodeCommand.ResolveImage(image, login), ct));
         }
         catch (NodeOperationException ex)
         {
-            return new ResolvedImage(Digest: null, ex.Reason);
+            return new ImageLookupResult(Digest: null, ex.Reason);
         }
     }
 }
@@ -128,16 +128,16 @@ internal sealed class ImageDigestLookup(
 /// <summary>The digest that a registry currently returns for a tag.</summary>
 /// <param name="Digest"><c>sha256:…</c>; null when it could not be resolved.</param>
 /// <param name="Problem">Why it could not be resolved, for display.</param>
-internal sealed record ResolvedImage(string? Digest, string? Problem = null);
+internal sealed record ImageLookupResult(string? Digest, string? Problem = null);
 
 /// <summary>The digests and warnings from looking up images in their registries.</summary>
 /// <param name="Digests">
 /// Digests by image name as written in the files. Images that could not be resolved are missing.
 /// </param>
 /// <param name="Warnings">Which images could not be resolved and why, one sentence per image.</param>
-internal sealed record ResolvedImages(IReadOnlyDictionary<string, string> Digests, IReadOnlyList<string> Warnings)
+internal sealed record ImageLookupResults(IReadOnlyDictionary<string, string> Digests, IReadOnlyList<string> Warnings)
 {
-    public static readonly ResolvedImages None = new(ReadOnlyDictionary<string, string>.Empty, []);
+    public static readonly ImageLookupResults None = new(ReadOnlyDictionary<string, string>.Empty, []);
 
     /// <summary>The answer for each image that could not be resolved.</summary>
     public IReadOnlyDictionary<string, string> Problems { get; init; } = ReadOnlyDictionary<string, string>.Empty;

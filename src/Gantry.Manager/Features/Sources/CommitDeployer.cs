@@ -88,8 +88,19 @@ internal sealed class CommitDeployer(
         var stack = gathered.Reading is ComposeReadResult.ValidStack valid ? valid.Stack : null;
         var input = CreateInput(stack ?? new StackSpec(source.Stack, [], [], []));
         if (call.IsUnattended && stack is not null && await input.IsSameAsAsync(source.Input, ct))
-            return await executor.RunAsync(context => Store(context, apply: null), call, ct);
+            return await executor.RunAsync(StoreOnly, call, ct);
 
+        GitSource? prepared = null;
+        var extension = new DeployExtension
+        {
+            LookUpImages = () => input.ResolveImagesAsync(ct),
+            BeforeCommit = context =>
+            {
+                prepared = PrepareSource(context);
+                return prepared is null ? CreateConflict(source.Stack) : null;
+            },
+            AfterCommit = (context, outcome) => Record(context.Tx, prepared!, checkout.Commit, outcome),
+        };
         var report = await deploy.RunAsync(
             source.Stack,
             request with
@@ -98,9 +109,8 @@ internal sealed class CommitDeployer(
             },
             condition,
             call,
-            Store,
-            ct,
-            () => input.ResolveImagesAsync(ct)
+            extension,
+            ct
         );
         return report with { Warnings = [.. notes, .. report.Warnings] };
 
@@ -113,11 +123,19 @@ internal sealed class CommitDeployer(
                 waits: call.IsUnattended && source.Settings.ImageTimeout != TimeSpan.Zero
             );
 
-        StackChangeOutcome Store(ChangeContext context, Func<StackChangeOutcome>? apply)
+        StackChangeOutcome StoreOnly(ChangeContext context)
+        {
+            if (PrepareSource(context) is not { } stored)
+                return CreateConflict(source.Stack);
+            context.Tx.Put(stored);
+            return new StackChangeOutcome.Unchanged(source.Stack);
+        }
+
+        GitSource? PrepareSource(ChangeContext context)
         {
             if (prepare(context) is not { } stored)
-                return CreateConflict(source.Stack);
-            stored = stored with
+                return null;
+            return stored with
             {
                 Commit = checkout.Commit,
                 Input = input.ToRecord(context, stored.Input, checkout.Commit),
@@ -126,10 +144,6 @@ internal sealed class CommitDeployer(
                 Refusal = null,
                 FetchFailure = null,
             };
-            if (apply is not null)
-                return Record(context, stored, checkout.Commit, apply());
-            context.Tx.Put(stored);
-            return new StackChangeOutcome.Unchanged(source.Stack);
         }
     }
 
@@ -138,16 +152,8 @@ internal sealed class CommitDeployer(
 
     private static GitUrl ParseUrl(GitSource source) => GitUrl.TryParse(source.Settings.Url)!;
 
-    private static StackChangeOutcome Record(
-        ChangeContext context,
-        GitSource source,
-        GitCommit commit,
-        StackChangeOutcome outcome
-    )
+    private static void Record(Transaction tx, GitSource source, GitCommit commit, StackChangeOutcome outcome)
     {
-        if (outcome.IsRefusal)
-            return outcome;
-        var tx = context.Tx;
         if (outcome is StackChangeOutcome.DeploymentStarted started)
             tx.Put(tx.State.Find(started.DeploymentId)! with { Commit = commit.Id, Message = commit.Subject });
         tx.Put(
@@ -157,7 +163,6 @@ internal sealed class CommitDeployer(
                 Warnings = SourcePoller.Summarize(outcome.WarningGroups),
             }
         );
-        return outcome;
     }
 
     private async Task<(DeployRequest Request, List<string> Notes)> ReadAsync(

@@ -23,9 +23,9 @@ internal sealed class CommitInput(
     bool waits
 )
 {
-    private ResolvedImages? _found;
+    private ImageLookupResults? _found;
 
-    private IReadOnlyDictionary<string, string> Digests => (_found ?? ResolvedImages.None).Digests;
+    private IReadOnlyDictionary<string, string> Digests => (_found ?? ImageLookupResults.None).Digests;
 
     /// <summary>Whether the commit has the files of the last one, and no tag that a deploy resolves has a new image.</summary>
     public async Task<bool> IsSameAsAsync(SourceInput? last, CancellationToken ct)
@@ -45,7 +45,7 @@ internal sealed class CommitInput(
     }
 
     /// <summary>Resolves the tags that every deploy resolves, and checks that the images with new names exist.</summary>
-    public async Task<ResolvedImages> ResolveImagesAsync(CancellationToken ct) =>
+    public async Task<ImageLookupResults> ResolveImagesAsync(CancellationToken ct) =>
         _found ??= await FindAsync(ListAlwaysPulled().Concat(waits ? ListAbsent(store.Current) : []), ct);
 
     /// <summary>Returns the input to store, with the images that are now older than their build contexts.</summary>
@@ -83,7 +83,7 @@ internal sealed class CommitInput(
         return hasNewImage ? null : new OutdatedImage(image, running, before.Context, commit, context.Now);
     }
 
-    private async Task<ResolvedImages> FindAsync(IEnumerable<string> names, CancellationToken ct)
+    private async Task<ImageLookupResults> FindAsync(IEnumerable<string> names, CancellationToken ct)
     {
         var found = await images.FindAsync(names, stack.Name, [], ct);
         return waits && found.Problems.Count > 0

@@ -72,7 +72,7 @@ internal sealed class ImageUpdateLoop(
         );
     }
 
-    private static void Apply(ChangeContext context, List<Service> due, ResolvedImages found)
+    private static void Apply(ChangeContext context, List<Service> due, ImageLookupResults found)
     {
         List<(Service, ImageCheck)> outdated = [];
         foreach (var asked in due)
@@ -96,7 +96,7 @@ internal sealed class ImageUpdateLoop(
             ImageReleaser.Release(context, due[0].Stack, outdated);
     }
 
-    private static ImageCheck CreateCheck(ChangeContext context, Service service, ResolvedImages found)
+    private static ImageCheck CreateCheck(ChangeContext context, Service service, ImageLookupResults found)
     {
         var (state, image) = (context.Tx.State, service.Container.Image);
         var problem =

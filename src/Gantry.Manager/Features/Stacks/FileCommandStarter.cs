@@ -70,7 +70,7 @@ internal static class FileCommandStarter
 
         // With the identity of the deployed service, the command gets the very image that it runs.
         var service =
-            before.Find(job.Name) is { } deployed && GetImage(deployed.Container) == GetImage(job.Container)
+            before.Find(job.Name) is { } deployed && deployed.Container.GetImage() == job.Container.GetImage()
                 ? deployed with
                 {
                     FileSpec = job,
@@ -84,9 +84,6 @@ internal static class FileCommandStarter
 
     private static Service ToService(string stack, ServiceSpec spec) =>
         new(default, stack, spec, ServiceOverrides.None, Revision: 0, default, default);
-
-    private static (string, string?, string?) GetImage(ContainerSpec container) =>
-        (container.Image, container.ImageDigest, container.BuiltImage);
 
     private static string? FindProblem(DeclaredStack stack, ServiceSpec job)
     {

@@ -39,95 +39,50 @@ internal static class ImageDigestPinner
             || (resolution == ImageTagResolutionMode.Changed && service.Container.PullPolicy == PullPolicy.Always)
         );
 
-    /// <returns>The stack with the digests that its services will run.</returns>
-    public static StackSpec Pin(Snapshot state, PreparedStackDeployment request)
-    {
-        var stack = request.Stack;
-        var deployed = state.FindStack(stack.Name) is { } existing
-            ? state.FindStackRevision(stack.Name, existing.Revision)
-            : null;
-        var deployedSpecs = (deployed?.Services ?? []).ToDictionary(s => s.Name);
-        return stack with { Services = [.. stack.Services.Select(PinService)] };
-
-        ServiceSpec PinService(ServiceSpec spec)
+    /// <returns>The stack with the images that its services will run.</returns>
+    public static StackSpec Pin(Snapshot state, PreparedStackDeployment request) =>
+        request.Stack with
         {
-            // A service that was removed from the files but not pruned is missing from the deployed revision, so its
-            // previous spec comes from the service itself.
-            var service = state.FindService(stack.Name, spec.Name);
-            var previousSpec = deployedSpecs.TryGetValue(spec.Name, out var deployedSpec)
-                ? FailedReleaseQueries.FindSurvivingSpec(state, state.FindStack(stack.Name)!, deployedSpec)
-                : service?.FileSpec;
+            Services = [.. request.Stack.Services.Select(spec => Pin(state, spec, request))],
+        };
 
-            // A generated file describes the service as it runs.
-            if (request.Origin.IsGenerated && service is { Overrides.ImageDigest: not null } or { Rollback: not null })
-                previousSpec = service.Spec;
-            if (previousSpec?.Container.Image != spec.Container.Image)
-                previousSpec = UploadedImageSelector.FindServiceWithUpload(deployedSpecs.Values, spec.Container.Image)
-                    ?? previousSpec;
-            return Pin(state, service, previousSpec, spec, request);
-        }
-    }
-
-    private static ServiceSpec Pin(
-        Snapshot state,
-        Service? service,
-        ServiceSpec? previousSpec,
-        ServiceSpec spec,
-        PreparedStackDeployment request
-    )
+    private static ServiceSpec Pin(Snapshot state, ServiceSpec spec, PreparedStackDeployment request)
     {
-        var retained = PinToClusterRegistry(state, ReuseDigest(state, service, previousSpec, spec, request));
+        var name = spec.Container.Image;
+        var service = state.FindService(request.Stack.Name, spec.Name);
+        var previous = InheritedImageFinder.Find(state, request.Stack.Name, spec.Name, name, request.Origin);
+        if (UploadedImageSelector.Select(state, service, previous, spec, request) is { } upload)
+            return WithImage(spec, new ResolvedImage(name, UploadId: upload));
+
+        // A digest is kept until the name changes, so deploying the same file again changes nothing.
+        var kept = new ResolvedImage(name, previous?.Container.ImageDigest);
+        if (request.ResolveImage == ImageTagResolutionMode.Never)
+            return WithImage(spec, kept) with { ImageByName = true };
+
+        // The first node cannot pin such an image as it does others, because its engine does not learn the digest.
+        if (kept.Digest is null && ClusterRegistry.Contains(name))
+            kept = kept with { Digest = state.FindRegistryImage(name)?.Descriptor.Digest };
+
+        var unchanged = WithImage(spec, kept);
         if (
-            retained.Container.BuiltImage is not null
-            || !NeedsLookup(spec, request.ResolveImage, request.BuiltImages)
-            || request.Images.Digests.GetValueOrDefault(spec.Container.Image) is not { } digest
+            !NeedsLookup(spec, request.ResolveImage, request.BuiltImages)
+            || !request.Images.Digests.TryGetValue(name, out var newest)
         )
-            return retained;
+            return unchanged;
 
         // Keep the spec if the service already runs this digest, so that its tasks are not replaced. If the previous
         // deploy did not pin the image, each node may run a different one, so the digest is always set.
         var isAlreadyRunning =
-            previousSpec is { ImageByName: false } && FindRunningDigest(state, service, retained) == digest;
-        return isAlreadyRunning
-            ? retained
-            : retained with
-            {
-                Container = retained.Container with { ImageDigest = digest },
-            };
+            previous is { ImageByName: false } && FindRunningDigest(state, service, unchanged) == newest;
+        return isAlreadyRunning ? unchanged : WithImage(spec, new ResolvedImage(name, newest));
     }
 
-    // The first node cannot pin such an image as it does others, because its engine does not learn the digest.
-    private static ServiceSpec PinToClusterRegistry(Snapshot state, ServiceSpec spec) =>
-        spec is { ImageByName: false, Container: { BuiltImage: null, ImageDigest: null, Image: var image } }
-        && ClusterRegistry.Contains(image)
-        && state.FindRegistryImage(image) is { } manifest
-            ? spec with
-            {
-                Container = spec.Container with { ImageDigest = manifest.Descriptor.Digest },
-            }
-            : spec;
-
-    // A resolved digest is kept until the image name changes, so deploying the same file again changes nothing.
-    private static ServiceSpec ReuseDigest(
-        Snapshot state,
-        Service? service,
-        ServiceSpec? previousSpec,
-        ServiceSpec spec,
-        PreparedStackDeployment request
-    )
-    {
-        var previousOfImage = previousSpec?.Container.Image == spec.Container.Image ? previousSpec : null;
-        var builtImage = UploadedImageSelector.Select(state, service, previousOfImage, spec, request);
-        return spec with
+    private static ServiceSpec WithImage(ServiceSpec spec, ResolvedImage image) =>
+        spec with
         {
-            ImageByName = request.ResolveImage == ImageTagResolutionMode.Never && builtImage is null,
-            Container = spec.Container with
-            {
-                ImageDigest = builtImage is null ? previousOfImage?.Container.ImageDigest : null,
-                BuiltImage = builtImage,
-            },
+            ImageByName = false,
+            Container = spec.Container.WithImage(image),
         };
-    }
 
     /// <returns>
     /// The digest recorded for the service's newest revision with the same container spec. Null if there is no such

@@ -63,7 +63,7 @@ internal sealed record PreparedStackDeployment(
     public IReadOnlyDictionary<string, string> LocalImages { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>The results of the registry lookups; empty if none were needed.</summary>
-    public ResolvedImages Images { get; init; } = ResolvedImages.None;
+    public ImageLookupResults Images { get; init; } = ImageLookupResults.None;
 
     /// <summary>The project files that the request has brought, which a majority of the managers has.</summary>
     public IReadOnlyList<StoredProjectTree> Trees { get; init; } = [];

@@ -18,7 +18,9 @@ namespace Gantry.Manager.Features.Stacks;
 internal sealed class StackRoutes(
     StateStore store,
     TaskLogResponseWriter logs,
+    DeployReader reader,
     DeployStackOperation deployStack,
+    RedeployStackOperation redeployStack,
     RemoveStackOperation removeStack,
     StopStackOperation stopStack,
     RollBackStackOperation rollBackStack
@@ -104,7 +106,7 @@ internal sealed class StackRoutes(
             StackApi.Redeploy,
             "Deploys a stack again, with the newest image that the registry has for each tag. Webhooks that are signed with an access key can use this path too.",
             request =>
-                deployStack.RedeployAsync(
+                redeployStack.RunAsync(
                     request.Http.GetRouteText("name"),
                     request.StackCondition,
                     request.Context,
@@ -152,7 +154,7 @@ internal sealed class StackRoutes(
                     ?? throw ApiProblemFactory.CreateNotFound(
                         $"The compose files of stack '{stack.Name}' are not stored on the server."
                     );
-                return Task.FromResult(deployStack.GetFiles(revision));
+                return Task.FromResult(reader.GetFiles(revision));
             }
         );
         routes.MapRead(

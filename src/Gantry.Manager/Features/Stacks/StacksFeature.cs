@@ -9,7 +9,11 @@ internal static class StacksFeature
 {
     public static IServiceCollection AddStacks(this IServiceCollection services) =>
         services
+            .AddSingleton<DeployReader>()
+            .AddSingleton<DeployResolver>()
+            .AddSingleton<DeployCommitter>()
             .AddSingleton<DeployStackOperation>()
+            .AddSingleton<RedeployStackOperation>()
             .AddSingleton<StackDeployer>()
             .AddSingleton<RemoveStackOperation>()
             .AddSingleton<RollBackStackOperation>()

@@ -25,15 +25,6 @@ internal static class UploadedImageSelector
         ?? (CanKeepBuiltImage(state, previousSpec, spec, request) ? previousSpec?.Container.BuiltImage : null);
 
     /// <summary>
-    /// Finds a service for which the image was uploaded. Another service that starts to use the name reuses that
-    /// upload, because the nodes may not have the image under its name.
-    /// </summary>
-    public static ServiceSpec? FindServiceWithUpload(IEnumerable<ServiceSpec> deployed, string image) =>
-        deployed.FirstOrDefault(s =>
-            s.Container.Image == image && s.Container.BuiltImage is not null && s.Build is null
-        );
-
-    /// <summary>
     /// For a deploy that reuses stored files, keeps an uploaded image only if the service's image name is unchanged and
     /// has not been resolved in a registry.
     /// </summary>

@@ -36,19 +36,13 @@ internal sealed class ChangeRig(StateStore store) : IAsyncDisposable
             )
         );
 
-    public static DeployStackOperation Deployer(params ServerListeningPort[] reserved)
+    public static DeployCommitter Deployer(params ServerListeningPort[] reserved)
     {
         var cipher = new DataKeyCipher(new byte[32]);
-        return new DeployStackOperation(
-            null!,
+        return new DeployCommitter(
             new StackAdmissionChecks(reserved),
             cipher,
-            null!,
             new EncryptedRegistryLoginWriter(cipher, TimeProvider.System),
-            null!,
-            null!,
-            null!,
-            null!,
             hooks: []
         );
     }
@@ -77,7 +71,7 @@ internal sealed class ChangeRig(StateStore store) : IAsyncDisposable
         var request = new PreparedStackDeployment(spec, [], [], prune, StackEtagPrecondition.None)
         {
             ResolveImage = resolve,
-            Images = found is null ? ResolvedImages.None : new ResolvedImages(found, []),
+            Images = found is null ? ImageLookupResults.None : new ImageLookupResults(found, []),
         };
         return await ApplyAsync(context => Deployer().Apply(context, request));
     }

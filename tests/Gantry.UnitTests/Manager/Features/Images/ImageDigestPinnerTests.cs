@@ -85,7 +85,7 @@ public sealed class ImageDigestPinnerTests
                 var found = new PreparedStackDeployment(Shop(Web()), [], [], Prune: true, StackEtagPrecondition.None)
                 {
                     ResolveImage = ImageTagResolutionMode.Always,
-                    Images = new ResolvedImages(Found("web:1", Two), []),
+                    Images = new ImageLookupResults(Found("web:1", Two), []),
                 };
                 ChangeRig.Deployer().Apply(context, found);
                 return ChangeRig
@@ -95,7 +95,7 @@ public sealed class ImageDigestPinnerTests
                         found with
                         {
                             ResolveImage = ImageTagResolutionMode.Changed,
-                            Images = ResolvedImages.None,
+                            Images = ImageLookupResults.None,
                         }
                     );
             },

@@ -1,0 +1,107 @@
+using Gantry.Manager.Changes;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Images;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Manager.Features.Stacks;
+
+/// <summary>The first step of a deploy: checks the request, and parses its compose files. It asks no other machine.</summary>
+internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, RegistryAddresses addresses)
+{
+    private const int MaxMessageLength = 1_000;
+
+    public DeployStepResult<ParsedDeploy> Read(string name, DeployRequest request)
+    {
+        var state = store.Current;
+        var problem = StackAdmissionChecks.ValidateName(name)
+            ?? ValidateRequest(request)
+            ?? ValidateSelection(state, name, request);
+        if (problem is not null)
+            return new StackChangeOutcome.Rejected(problem);
+
+        var deployed = request.KeepsFiles ? state.FindNewestRevision(name) : null;
+        if (deployed is not null)
+            request = request with
+            {
+                Bundle = MergeBundles(request.Bundle, cipher.OpenBundle(deployed)),
+                Prune = request.Prune && deployed.Prune,
+            };
+
+        var outcome = UploadedComposeReader.Read(name, request.Bundle);
+        if (outcome is ComposeReadOutcome.Invalid invalid)
+            return new StackChangeOutcome.InvalidCompose(invalid.Problems);
+
+        var compose = (ComposeReadOutcome.ParsedCompose)outcome;
+        var stack = addresses.Normalize(FileCommandStarter.Narrow(compose.Stack, request)) with { Name = name };
+        return new ParsedDeploy(
+            UploadedImageSelector.WithoutRenamedImages(deployed, stack, request),
+            compose with
+            {
+                Stack = stack,
+            },
+            deployed
+        );
+    }
+
+    /// <summary>Returns the deployed files of a stack, for editing.</summary>
+    public StackFiles GetFiles(StackRevision revision)
+    {
+        var bundle = cipher.OpenBundle(revision);
+        var named = UploadedComposeReader.Read(revision.Stack, bundle) is ComposeReadOutcome.ParsedCompose read
+            ? read.NamedFiles
+            : [];
+        return new StackFiles(
+            revision.Number,
+            bundle.ComposeFiles,
+            [.. bundle.Files.Where(f => !f.IsBase64 && named.Contains(f.Path))]
+        );
+    }
+
+    private static string? ValidateRequest(DeployRequest request)
+    {
+        if (request.ResolveImage is ImageTagResolutionMode.Unrecognized)
+            return "resolveImage must be 'changed', 'always' or 'never'.";
+        if (request.Origin is StackOrigin.Unrecognized)
+            return "origin must be 'compose', 'service' or 'task'.";
+        if (request.Message?.Length > MaxMessageLength)
+            return $"The message has {request.Message.Length} characters; the limit is {MaxMessageLength}.";
+        if (LabelValidator.Validate("A stack", request.Labels) is { } problem)
+            return problem;
+
+        if (request.Sources?.Contains(null) == true || request.ReplaceFiles?.Contains(null) == true)
+            return "sources and replaceFiles must not contain null.";
+
+        // Accept only image IDs. Nodes would pull any other reference from a registry that was not checked.
+        return request
+            .Bundle.BuiltImages.Concat(request.Bundle.LocalImages)
+            .Where(i => !ImageReferenceParser.IsId(i.Value ?? ""))
+            .Select(i =>
+                $"The image of service '{i.Key}' in builtImages or localImages must be an image ID (sha256:…)."
+            )
+            .FirstOrDefault();
+    }
+
+    private static string? ValidateSelection(Snapshot state, string name, DeployRequest request) =>
+        request switch
+        {
+            { KeepsFiles: true } when state.GetRevisions(name).LastOrDefault() is { IsPartial: true } =>
+                $"The last deploy of stack '{name}' covered only some services, so its stored files do not describe the others. Deploy from the project's folder; --resolve-image always gets the newest images.",
+            { KeepsFiles: true, Bundle.Selection: not null } => "keepsFiles cannot be used with a selection.",
+            { Run: not null, Bundle.Selection: not { Names: [_], Except: null } } =>
+                "run needs a selection of exactly one service.",
+            { Bundle.Selection: { Names: null or [] } } => "A selection needs the name of a service.",
+            _ => null,
+        };
+
+    private static Bundle MergeBundles(Bundle specified, Bundle deployed) =>
+        deployed with
+        {
+            ComposeFiles = specified.ComposeFiles,
+            Files = [.. specified.Files, .. deployed.Files.ExceptBy(specified.Files.Select(f => f.Path), f => f.Path)],
+            EnvFile = specified.EnvFile ?? deployed.EnvFile,
+            RegistryLogins = specified.RegistryLogins,
+        };
+}

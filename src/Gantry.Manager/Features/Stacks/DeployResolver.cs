@@ -1,0 +1,193 @@
+using Gantry.Manager.Changes;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Images;
+using Gantry.Manager.Features.ProjectFiles;
+using Gantry.Manager.Features.RegistryLogins;
+using Gantry.Manager.Features.Secrets;
+using Gantry.Manager.Features.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.ProjectFiles;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Manager.Features.Stacks;
+
+/// <summary>
+/// The second step of a deploy: resolves what the files refer to. It asks the nodes about volumes and the registries about
+/// images, and decrypts secrets. Nothing is fetched for a stack that the caller may not deploy.
+/// </summary>
+internal sealed class DeployResolver(
+    StateStore store,
+    DataKeyCipher cipher,
+    ComposeBundleSecretReader secrets,
+    EncryptedRegistryLoginWriter logins,
+    ImageDigestLookup images,
+    RegistryAddresses addresses,
+    VolumeCopyInspector volumes,
+    ProjectFileStore files
+)
+{
+    /// <param name="lookUpImages">Replaces the lookup of the images.</param>
+    public async Task<DeployStepResult<ResolvedDeploy>> ResolveAsync(
+        ParsedDeploy deploy,
+        StackEtagPrecondition condition,
+        RequestContext call,
+        Func<Task<ImageLookupResults>>? lookUpImages,
+        CancellationToken ct
+    )
+    {
+        var (request, compose, _) = deploy;
+        var project = await ResolveMountsAsync(compose.Stack, request, call, ct);
+        if (project.FindRefusal() is { } refusal)
+            return refusal;
+
+        var stack = project.Stack;
+        await volumes.RefreshHomelessAsync(stack, ct);
+        var forbidden = CheckAccess(call.Caller, stack)
+            ?? FileCommandStarter.CheckAccess(store.Current, call.Caller, stack, request);
+        if (forbidden is not null)
+            return forbidden;
+
+        List<string> problems = [];
+        var values = await secrets.ReadAsync(
+            stack,
+            request.Bundle with
+            {
+                Variables = compose.Variables,
+            },
+            problems,
+            ct
+        );
+        if (problems.Count > 0)
+            return new StackChangeOutcome.InvalidCompose(problems);
+        values = await WithoutReplacedSecretsAsync(deploy.Base, values, ct);
+
+        var found = await (lookUpImages?.Invoke() ?? LookUpImagesAsync(stack, request, ct));
+        var prepared = Prepare(stack, request, condition, call.Caller) with
+        {
+            Images = found,
+            Warnings = [new("image_lookup", found.Warnings), .. compose.Warnings, .. project.Warnings],
+            Notes =
+            [
+                .. project.Notes,
+                .. SingleHostChecks.FindNotes(store.Current, stack, call.IsDryRun),
+                .. compose.Notices,
+            ],
+            FileAnswers = project.Declared,
+            Dangers = project.Dangers,
+            Secrets = [.. values.Select(value => value with { IsForCommand = request.Run is not null })],
+            Trees = call.IsDryRun ? [] : await files.StoreAsync(project, ct),
+        };
+        if (request.AllowEmptyVolumes)
+            call = call with { AcceptedKinds = [.. call.AcceptedKinds, Danger.EmptyStart] };
+        return new ResolvedDeploy(prepared, project, call);
+    }
+
+    private StackChangeOutcome.Forbidden? CheckAccess(Caller caller, StackSpec stack)
+    {
+        var state = store.Current;
+        var forbidden = caller.CheckDeploy(state, stack);
+        if (forbidden is null || state.GetRevisions(stack.Name).LastOrDefault() is not { } deployed)
+            return forbidden;
+        if (
+            UploadedComposeReader.Read(stack.Name, cipher.OpenBundle(deployed))
+            is not ComposeReadOutcome.ParsedCompose written
+        )
+            return forbidden;
+
+        var adopted = AdoptedFolderRules.Find(state, written.Stack, deployed.Services, stack);
+        return (caller with { AllowRules = [.. caller.AllowRules, .. adopted] }).CheckDeploy(state, stack);
+    }
+
+    private async Task<ResolvedProjectMounts> ResolveMountsAsync(
+        StackSpec stack,
+        DeployRequest request,
+        RequestContext call,
+        CancellationToken ct
+    )
+    {
+        var existing = await volumes.InspectProjectVolumesAsync(stack.Name, ct);
+        var state = store.Current;
+        var deployed = MountResolution.ListDeployed(state, stack.Name).Select(use => use.Mount.Tree);
+        var trees = await files.ReadAsync(
+            stack.Name,
+            existing.Values.Select(status => status?.Tree).Concat(deployed),
+            ct
+        );
+        var replaced = (request.ReplaceFiles ?? []).Select(path => new FileAnswer(
+            FileAnswer.Replace,
+            ProjectPath.Normalize(path)
+        ));
+        var rules = new FileRules(state, stack, [.. call.FileAnswers, .. replaced]);
+        return await new ProjectMountResolver(
+            new(state, stack, request, rules, existing, trees),
+            volumes.CompareFilesAsync
+        ).ResolveAsync(ct);
+    }
+
+    // Dry runs ask the registries too, to show what a deploy would really do.
+    private Task<ImageLookupResults> LookUpImagesAsync(StackSpec stack, DeployRequest request, CancellationToken ct)
+    {
+        var names = stack
+            .Services.Where(service =>
+                ImageDigestPinner.NeedsLookup(service, request.ResolveImage, request.Bundle.BuiltImages)
+            )
+            .Select(service => service.Container.Image);
+        return images.FindAsync(names, stack.Name, request.Bundle.RegistryLogins, ct);
+    }
+
+    private PreparedStackDeployment Prepare(
+        StackSpec stack,
+        DeployRequest request,
+        StackEtagPrecondition condition,
+        Caller caller
+    )
+    {
+        var message = string.IsNullOrWhiteSpace(request.Message) ? null : request.Message.Trim();
+        return new PreparedStackDeployment(
+            stack,
+            cipher.SealBundle(request.Bundle),
+            logins.Encrypt(addresses.WithoutOwnLogins(request.Bundle.RegistryLogins)),
+            request.Prune,
+            condition,
+            message
+        )
+        {
+            ResolveImage = request.ResolveImage,
+            Origin = request.Origin,
+            Labels = request.Labels,
+            IsStrict = request.Strict,
+            IsPartial = request.Bundle.Selection is not null,
+            Run = request.Run,
+            Access = caller.Access,
+            IsScoped = caller.Stack is not null,
+            BuiltImages = request.Bundle.BuiltImages,
+            LocalImages = request.Bundle.LocalImages,
+        };
+    }
+
+    /// <summary>
+    /// Omits secret values carried over from the last deploy if a newer version has been stored since.
+    /// </summary>
+    private async Task<IReadOnlyList<EncryptedSecretValue>> WithoutReplacedSecretsAsync(
+        StackRevision? deployed,
+        IReadOnlyList<EncryptedSecretValue> values,
+        CancellationToken ct
+    )
+    {
+        if (deployed is null)
+            return values;
+        var bundle = cipher.OpenBundle(deployed);
+        var retained = UploadedComposeReader.Read(deployed.Stack, bundle) is ComposeReadOutcome.ParsedCompose read
+            ? await secrets.ReadAsync(read.Stack, bundle with { Variables = read.Variables }, [], ct)
+            : [];
+        return
+        [
+            .. values.Where(v =>
+                store.Current.FindSecret(v.Kind, v.Name) is not { } newest
+                || (!newest.OverridesFiles && newest.CreatedAt <= deployed.CreatedAt)
+                || !retained.Any(k => (k.Kind, k.Name, k.Fingerprint) == (v.Kind, v.Name, v.Fingerprint))
+            ),
+        ];
+    }
+}

@@ -1,0 +1,14 @@
+using Gantry.Model.Api;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Manager.Features.Stacks;
+
+/// <summary>A deploy whose request is valid, and whose files are parsed.</summary>
+/// <param name="Request">Completed with the stored files, if it keeps them.</param>
+/// <param name="Compose">Its stack has the name of the request, and normalized image names.</param>
+/// <param name="Base">The revision whose files have completed the request; null if it keeps none.</param>
+internal sealed record ParsedDeploy(
+    DeployRequest Request,
+    ComposeReadOutcome.ParsedCompose Compose,
+    StackRevision? Base
+);
