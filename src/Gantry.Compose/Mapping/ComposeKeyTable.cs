@@ -36,6 +36,15 @@ internal sealed class ComposeKeyTable<T>(
                 if (!entry.Value.IsNull)
                     read(target, value);
             }
+            else if (IsMisspeltExtension(entry))
+            {
+                map.Log.AddError(
+                    entry.KeyPosition,
+                    "unknown_key",
+                    FormatMessage(entry.Key, map.Path),
+                    $"Did you mean `{GantryExtension}`? It contains keys of Gantry."
+                );
+            }
             else if (
                 !UnsupportedKeys.IsDefaultValue(keyPath, entry)
                 && !map.Log.IsFull
@@ -50,6 +59,21 @@ internal sealed class ComposeKeyTable<T>(
                 );
             }
         }
+    }
+
+    // Other extensions are ignored, so such a slip would silently remove a route or a backup.
+    private bool IsMisspeltExtension(YamlMappingEntry entry)
+    {
+        if (
+            !keys.ContainsKey(GantryExtension)
+            || entry.Value is not YamlNode.Mapping content
+            || SpellingAdvisor.FindNearest(entry.Key, [GantryExtension]) is null
+        )
+            return false;
+        var place = $"{keyPath}.{GantryExtension}".TrimStart('.');
+        return SupportedComposeKeys.Tables.Any(table =>
+            table.Place == place && table.Keys.Any(key => content.Find(key) is not null)
+        );
     }
 
     private string GetProblemCode(string key) => later.Contains(key) ? "unsupported_key" : "unknown_key";

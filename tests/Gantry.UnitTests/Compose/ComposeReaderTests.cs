@@ -111,6 +111,8 @@ public sealed class ComposeReaderTests
     [InlineData("models: {a: {model: x}}\nservices: {web: {image: a}}\n", "unsupported_key")]
     [InlineData("services: {'a b': {image: a}}\n", "bad_name")]
     [InlineData("services: {web: {image: a, x-gantry: {stragety: epvm}}}\n", "unknown_key")]
+    [InlineData("services: {web: {image: a, x-gantri: {ingress: {host: a.example, port: 80}}}}\n", "unknown_key")]
+    [InlineData("x-Gantry: {node: one}\nservices: {web: {image: a}}\n", "unknown_key")]
     [InlineData("x-gantry: {nonsense: 1}\nservices: {web: {image: a}}\n", "unknown_key")]
     public void Invalid_input_is_refused_by_name(string text, string code) =>
         Assert.Contains(Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Read(text)).Problems, p =>
