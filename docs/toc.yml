@@ -10,6 +10,7 @@
     - href: from-swarm.md
 - name: Deploy
   items:
+    - href: variables.md
     - href: git.md
     - href: releases.md
     - href: requests.md

@@ -9,7 +9,9 @@ internal static class CommandExamples
     /// <summary>The arguments of each example, by the full name of its command.</summary>
     private static readonly Dictionary<string, string[]> Arguments = new()
     {
-        ["gantry"] = ["deploy -f compose.yaml shop", "ps", "logs --follow shop_web"],
+        ["gantry up"] = ["", "web", "--context production --yes"],
+        ["gantry env set"] = ["SMTP_HOST=mail.example.com WORKERS=4", "DB_PASSWORD"],
+        ["gantry env import"] = [".env.production"],
         ["gantry deploy"] =
         [
             "",
@@ -28,12 +30,12 @@ internal static class CommandExamples
         ["gantry plan"] = ["-f compose.yaml shop"],
         ["gantry validate"] = ["-f compose.yaml"],
         ["gantry ps"] = ["", "--watch"],
-        ["gantry logs"] = ["--follow shop_web", "--since 10m --tail 100 shop_web"],
-        ["gantry exec"] = ["shop_web.1 sh", "shop_db psql -U postgres"],
-        ["gantry port-forward"] = ["shop_db 15432:5432"],
-        ["gantry cp"] = ["shop_web:/etc/nginx/nginx.conf .", "dump.sql shop_db.1:/tmp"],
-        ["gantry run"] = ["shop_web -- ./manage.py migrate"],
-        ["gantry explain"] = ["shop_web"],
+        ["gantry logs"] = ["--follow", "--since 10m --tail 100 web", "shop_web"],
+        ["gantry exec"] = ["web sh", "db psql -U postgres", "shop_web.2 sh"],
+        ["gantry port-forward"] = ["db 15432:5432"],
+        ["gantry cp"] = ["web:/etc/nginx/nginx.conf .", "dump.sql db:/tmp"],
+        ["gantry run"] = ["--rm web ./manage.py migrate"],
+        ["gantry explain"] = ["web"],
         ["gantry stack rollback"] = ["shop"],
         ["gantry service scale"] = ["shop_web=3 shop_worker=2"],
         ["gantry service update"] = ["--image nginx:1.27 shop_web"],

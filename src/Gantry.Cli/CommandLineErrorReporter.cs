@@ -24,9 +24,7 @@ internal static class CommandLineErrorReporter
         var path = parseResult.CommandResult.Command.GetFullName();
         return CliException.CreateUsageError(
             $"Unknown option {unknown.Value} for '{path}'.",
-            FindNearest(parseResult.CommandResult.Command, unknown.Value) is { } suggestion
-                ? $"Did you mean '{suggestion}'? See {path} --help."
-                : $"See {path} --help."
+            FindHint(parseResult.CommandResult.Command, unknown.Value) ?? $"See {path} --help."
         );
     }
 
@@ -35,11 +33,8 @@ internal static class CommandLineErrorReporter
         var command = parseResult.CommandResult.Command;
         var path = parseResult.CommandResult.Command.GetFullName();
         var invalid = parseResult.UnmatchedTokens.Count > 0 ? parseResult.UnmatchedTokens[0] : null;
-        if (invalid is not null && FindNearest(command, invalid) is { } suggestion)
-            return CliException.CreateUsageError(
-                $"Unknown command or argument '{invalid}' for '{path}'.",
-                $"Did you mean '{suggestion}'? See {path} --help."
-            );
+        if (invalid is not null && FindHint(command, invalid) is { } hint)
+            return CliException.CreateUsageError($"Unknown command or argument '{invalid}' for '{path}'.", hint);
 
         if (
             invalid?.Contains('=') == true
@@ -59,6 +54,28 @@ internal static class CommandLineErrorReporter
         return CliException.CreateUsageError(message, $"See {path} --help.");
     }
 
+    /// <summary>Detects Compose's options before a command that works on no project, where they would have no effect.</summary>
+    public static CliException? DetectUnusedProjectOption(ParseResult parseResult)
+    {
+        var command = parseResult.CommandResult.Command;
+        var project = parseResult.RootCommandResult.Command.Options.Where(option => !option.Recursive).ToList();
+        var unused = project.Find(option => parseResult.GetResult(option) is { Implicit: false });
+        return unused is null || command.Options.Intersect(project).Any()
+            ? null
+            : CliException.CreateUsageError(
+                $"{unused.Name} cannot be used with '{command.GetFullName()}'.",
+                $"See {command.GetFullName()} --help."
+            );
+    }
+
+    private static string? FindHint(Command command, string word) =>
+        HabitHints.Find(command, word)
+        ?? (
+            FindNearest(command, word) is { } nearest
+                ? $"Did you mean '{nearest}'? See {command.GetFullName()} --help."
+                : null
+        );
+
     private static string? FindNearest(Command command, string input)
     {
         var isOption = input.StartsWith('-');
@@ -68,7 +85,7 @@ internal static class CommandLineErrorReporter
         return candidates
             .Select(name => (Name: name, Distance: GetEditDistance(name, input)))
             .Where(c =>
-                c.Distance <= MaxTypoDistance
+                c.Distance <= Math.Min(MaxTypoDistance, Math.Max(isOption ? 1 : 0, input.TrimStart('-').Length / 3))
                 || (input.Length > 2 && c.Name.StartsWith(input, StringComparison.Ordinal))
             )
             .OrderBy(c => c.Distance)

@@ -92,6 +92,8 @@ internal static class CommandLineRunner
         // Scripts and installers expect every program to support this flag.
         if (args is ["--version"])
             args = ["version", "--client"];
+        if (args is [])
+            args = ["--help"];
         var root = CommandTree.Create(environment, extension, new CompletionNameProvider());
         var parseResult = root.Parse(
             ExecArgumentSplitter.InsertSeparator(args, root),
@@ -101,6 +103,8 @@ internal static class CommandLineRunner
             throw unknown;
         if (parseResult.Errors.Count > 0)
             throw CommandLineErrorReporter.ToException(parseResult);
+        if (CommandLineErrorReporter.DetectUnusedProjectOption(parseResult) is { } unused)
+            throw unused;
 
         var configuration = new InvocationConfiguration
         {

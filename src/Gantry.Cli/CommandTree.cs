@@ -49,6 +49,7 @@ internal static class CommandTree
             shared.Common.Context,
             shared.Common.Debug,
         };
+        root.With(shared.Common.Project.All);
         var groups = CreateGroups(shared);
         root.With([
             .. groups.SelectMany(group => group.Commands),
@@ -57,7 +58,7 @@ internal static class CommandTree
         AcceptYes(root, new Option<bool>("--yes", "-y") { Hidden = true });
         var builtInCount = root.Subcommands.Count;
         extension(root, shared, environment);
-        groups.Add(new CommandGroup("This machine", [.. root.Subcommands.Skip(builtInCount)]));
+        groups[^1] = groups[^1] with { Commands = [.. root.Subcommands.Skip(builtInCount), .. groups[^1].Commands] };
 
         // `gantry version` shows more than the parser's own --version, and the parser's own help also accepts /h and
         // /?, which are paths here and clutter the completion.
@@ -83,24 +84,43 @@ internal static class CommandTree
     private static List<CommandGroup> CreateGroups(SharedArguments shared) =>
         [
             new(
-                "Common commands",
+                "In the folder of a compose file",
                 [
-                    DeployCommand.Create(shared),
+                    UpCommand.Create(shared),
+                    StatusCommand.Create(shared),
+                    LogsCommand.CreateInProject(shared),
+                    ExecCommand.Create(shared, isOfTask: false),
+                    RunCommand.Create(shared),
+                    EnvCommands.Create(shared),
+                    StackHistoryCommands.CreateProjectRollback(shared),
+                    ProjectCommands.CreateDown(shared),
+                ]
+            )
+            {
+                IsDescribed = true,
+            },
+            new(
+                "Project",
+                [
+                    TaskListCommands.CreatePs(shared),
+                    BuildCommand.Create(shared),
+                    ProjectCommands.CreateStart(shared),
+                    ProjectCommands.CreateStop(shared),
+                    ProjectCommands.CreateRestart(shared),
+                    ProjectCommands.CreateScale(shared),
+                    CopyCommand.Create(shared),
+                    TopCommand.Create(shared),
+                    StackHistoryCommands.CreateProjectHistory(shared),
                     PlanCommand.Create(shared, ManifestCommands.TryPlanAsync),
                     ValidateCommand.Create(shared),
-                    TaskListCommands.CreatePs(shared),
-                    LogsCommand.Create(shared, isOfTask: false),
-                    ExecCommand.Create(shared, isOfTask: false),
-                    PortForwardCommand.Create(shared),
-                    CopyCommand.Create(shared),
-                    RunCommand.Create(shared),
                     ExplainCommand.Create(shared),
-                    LoginCommands.CreateUi(shared),
+                    PortForwardCommand.Create(shared),
                 ]
             ),
             new(
-                "Applications",
+                "Stacks",
                 [
+                    DeployCommand.Create(shared),
                     StackCommands.Create(shared),
                     ServiceCommands.Create(shared),
                     TaskCommands.Create(shared),
@@ -135,11 +155,6 @@ internal static class CommandTree
                     CaCommands.Create(shared),
                     RebalanceCommand.Create(shared),
                     UnlockCommand.Create(shared),
-                ]
-            ),
-            new(
-                "Provisioning",
-                [
                     ManifestCommands.CreateApply(shared),
                     ImportCommands.Create(shared),
                     S3Commands.Create(shared),
@@ -151,9 +166,9 @@ internal static class CommandTree
             new(
                 "Monitoring",
                 [
+                    LoginCommands.CreateUi(shared),
                     ConditionsCommand.Create(shared),
                     EventsCommand.Create(shared),
-                    TopCommand.Create(shared),
                     StatsCommand.Create(shared),
                     HealthCommand.Create(shared),
                     NotificationCommands.Create(shared),
@@ -174,7 +189,7 @@ internal static class CommandTree
                 ]
             ),
             new(
-                "Command line",
+                "This machine",
                 [
                     CliContextCommands.Create(shared),
                     CompletionScriptCommand.Create(shared),
@@ -188,4 +203,8 @@ internal static class CommandTree
 internal delegate void CommandTreeExtension(RootCommand root, SharedArguments shared, CliEnvironment environment);
 
 /// <summary>Top-level commands that the help lists under one heading.</summary>
-internal sealed record CommandGroup(string Title, IReadOnlyList<Command> Commands);
+internal sealed record CommandGroup(string Title, IReadOnlyList<Command> Commands)
+{
+    /// <summary>Whether the short help describes each of them, instead of only naming it.</summary>
+    public bool IsDescribed { get; init; }
+}

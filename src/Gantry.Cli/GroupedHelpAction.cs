@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
+using Gantry.Cli.Output;
 
 namespace Gantry.Cli;
 
@@ -9,6 +10,9 @@ namespace Gantry.Cli;
 /// </summary>
 internal sealed class GroupedHelpAction(IReadOnlyList<CommandGroup> groups) : SynchronousCommandLineAction
 {
+    private const int Columns = 80;
+    private const int TitleWidth = 14;
+
     public override bool ClearsParseErrors => true;
 
     public override int Invoke(ParseResult parseResult)
@@ -19,23 +23,37 @@ internal sealed class GroupedHelpAction(IReadOnlyList<CommandGroup> groups) : Sy
         foreach (var argument in command.Parents.OfType<Command>().SelectMany(parent => parent.Arguments))
             argument.Hidden = true;
         if (command is RootCommand)
-            WriteRootHelp(command, output);
+            WriteRootHelp(output);
         else
             new HelpAction().Invoke(parseResult);
         WriteSection(output, "Examples", CommandExamples.Find(command));
         return 0;
     }
 
-    private void WriteRootHelp(Command root, TextWriter output)
+    // It fits a terminal of 80 columns and 24 rows.
+    private void WriteRootHelp(TextWriter output)
     {
-        output.WriteLine($"{root.Description}\n\nUsage:\n  gantry COMMAND [options]\n");
-        foreach (var group in groups)
-            WriteSection(output, group.Title, [.. group.Commands.Select(Summarize)]);
-        WriteSection(output, "Global options", [.. root.Options.Select(Summarize)]);
-        output.WriteLine("Run 'gantry COMMAND --help' for the options of a command.\n");
+        output.WriteLine("Usage: gantry [--context NAME] [-f FILE] [-p STACK] COMMAND");
+        foreach (var group in groups.Where(group => group.IsDescribed))
+            output.WriteLine(
+                $"\n{group.Title}:\n{string.Join('\n', group.Commands.Select(command => $"  {Summarize(command)}"))}"
+            );
+
+        output.WriteLine();
+        foreach (var group in groups.Where(group => !group.IsDescribed))
+        {
+            var lines = TextWrapper.Wrap(
+                string.Join(' ', group.Commands.Select(command => command.Name)),
+                Columns - TitleWidth
+            );
+            foreach (var (index, line) in lines.Index())
+                output.WriteLine($"{(index == 0 ? $"{group.Title}:" : ""), -TitleWidth}{line}");
+        }
+
+        output.WriteLine("\nSet up a server: gantry cluster init root@HOST     More: gantry COMMAND --help");
     }
 
-    private static string Summarize(Symbol symbol) => $"{symbol.Name, -13}{symbol.Description?.Split(". ")[0]}";
+    private static string Summarize(Symbol symbol) => $"{symbol.Name, -12}{symbol.Description?.Split(". ")[0]}";
 
     private static void WriteSection(TextWriter output, string title, IReadOnlyList<string> lines)
     {

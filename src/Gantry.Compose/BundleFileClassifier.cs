@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Compose.Interpolation;
 using Gantry.Compose.Merging;
 using Gantry.Compose.Reading;
@@ -10,9 +11,24 @@ namespace Gantry.Compose;
 public static class BundleFileClassifier
 {
     /// <summary>
-    /// Returns the bundle's variables together with those of its env file, and any errors in that file.
+    /// Returns the bundle's variables together with the stored ones and those of its env file, and any errors in that file.
     /// </summary>
     public static DotenvParseResult ReadVariables(Bundle bundle)
+    {
+        var stored = (bundle.StoredVariables ?? ReadOnlyDictionary<string, string>.Empty)
+            .ExceptBy(bundle.OverridingVariables ?? [], variable => variable.Key)
+            .ToDictionary();
+        var local = ReadLocalVariables(bundle, stored);
+        return local with
+        {
+            Values = local
+                .Values.Concat(stored)
+                .GroupBy(v => v.Key)
+                .ToDictionary(same => same.Key, same => same.Last().Value),
+        };
+    }
+
+    private static DotenvParseResult ReadLocalVariables(Bundle bundle, Dictionary<string, string> stored)
     {
         if (bundle.EnvFile is not { } path)
             return new DotenvParseResult(bundle.Variables, []);
@@ -30,7 +46,9 @@ public static class BundleFileClassifier
                     ),
                 ]
             );
-        var parsed = DotenvParser.Parse(file.Path, file.Content, bundle.Variables.GetValueOrDefault);
+        var parsed = DotenvParser.Parse(file.Path, file.Content, name =>
+            stored.GetValueOrDefault(name) ?? bundle.Variables.GetValueOrDefault(name)
+        );
         return parsed with { Values = parsed.Values.Merge(bundle.Variables) };
     }
 

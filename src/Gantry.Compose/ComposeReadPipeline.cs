@@ -33,6 +33,18 @@ internal sealed class ComposeReadPipeline(
         Merge(stackName, interpolates, out var name)
             ?.With("name", new SourcePosition("", 1, 1), YamlNode.CreateText(new SourcePosition("", 1, 1), name));
 
+    /// <inheritdoc cref="ComposeReader.ReadOutline"/>
+    public ComposeOutline? RunToOutline(string? stackName)
+    {
+        if (Parse() is not { } documents)
+            return null;
+        var services = documents.Select(document => document.Find("services")?.Value).OfType<YamlNode.Mapping>();
+        return new ComposeOutline(
+            ResolveStackName(stackName, documents),
+            [.. services.SelectMany(all => all.Entries).Select(entry => entry.Key)]
+        );
+    }
+
     private StackSpec? Map(string? stackName) =>
         Merge(stackName, interpolates: true, out var name) is { } merged
             ? new StackSpecMapper(name, bundle, problems).Map(merged)

@@ -17,4 +17,12 @@ public static class ComposeReader
             ? new ComposeReadResult.ValidationFailure(problems)
             : new ComposeReadResult.ValidStack(stack, problems);
     }
+
+    /// <summary>Reads only the names, which works also if a variable is missing or a key is wrong.</summary>
+    /// <returns>Null if a file is not valid YAML.</returns>
+    public static ComposeOutline? ReadOutline(string? stackName, Bundle bundle) =>
+        new ComposeReadPipeline(bundle, new ComposeProblemCollector(), yamlCache: null).RunToOutline(stackName);
 }
+
+/// <summary>The name of a stack and those of its services, without the ones of included files.</summary>
+public sealed record ComposeOutline(string Name, IReadOnlyList<string> Services);

@@ -43,6 +43,20 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
     public Task<T> CallAsync<T>(ApiRequest<T> request, TimeSpan timeout, CancellationToken ct) =>
         SendWithTimeoutAsync(request, static (answer, token) => ReadAsync<T>(answer.Body, token), ct, timeout);
 
+    /// <summary>Like <see cref="CallAsync{T}(ApiRequest{T}, CancellationToken)"/>, but returns null for what is not found.</summary>
+    public async Task<T?> FindAsync<T>(ApiRequest<T> request, CancellationToken ct)
+        where T : class
+    {
+        try
+        {
+            return await CallAsync(request, ct);
+        }
+        catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Reads the complete response as raw bytes: JSON that is only printed need not be parsed.</summary>
     public Task<ReadOnlyMemory<byte>> GetBytesAsync(ApiRequest request, CancellationToken ct) =>
         SendWithTimeoutAsync(request, static (answer, token) => ReadAllAsync(answer.Body, token), ct);

@@ -28,5 +28,14 @@ internal sealed record ApiClientConfiguration(
     /// <summary>Saves a new list of <see cref="Managers"/>. Null if only <see cref="Addresses"/> may be used.</summary>
     public Action<IReadOnlyList<ApiAddress>>? SaveManagers { get; init; }
 
+    /// <summary>The context that it comes from; null if it comes from an address.</summary>
+    public string? ContextName { get; init; }
+
+    /// <summary>Whether an option or a variable has chosen it, and not the current context or the default.</summary>
+    public bool IsExplicit { get; init; }
+
+    public string GetDisplayName() =>
+        ContextName ?? (Addresses[0] is ApiAddress.UnixSocketAddress ? "this machine" : $"{Addresses[0]}");
+
     public override string ToString() => string.Join(", ", Addresses);
 }

@@ -20,6 +20,11 @@ internal static class ApiClientConfigurationResolver
         }
 
         var target = host is not null ? FromHost(host, getVariable) : FromContext(context, getVariable);
+        return WithToken(target with { IsExplicit = host is not null || context is not null }, getVariable);
+    }
+
+    private static ApiClientConfiguration WithToken(ApiClientConfiguration target, Func<string, string?> getVariable)
+    {
         if (getVariable("GANTRY_TOKEN") is { Length: > 0 } token)
             target = target with { Token = token, IsTokenFromEnvironment = true };
         if (target.Token?.Any(c => c is <= ' ' or > '~') == true)
@@ -69,6 +74,7 @@ internal static class ApiClientConfigurationResolver
             );
         return context.ToTarget() with
         {
+            ContextName = name,
             KeepAuthority = CreateAuthoritySaver(file, context),
 
             // Without the cluster's CA, the certificates of the other managers cannot be verified.

@@ -1,10 +1,12 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Text;
 using Gantry.Cli.Output;
 using Gantry.Host.Processes;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Wire;
 
 namespace Gantry.Cli.Client;
 
@@ -14,33 +16,48 @@ namespace Gantry.Cli.Client;
 /// <param name="isQuiet">Shows only errors.</param>
 internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
 {
-    private const string Executable = "docker";
+    /// <summary>Those of the cluster's nodes, for example <c>amd64</c>; empty if they are unknown.</summary>
+    public IReadOnlyList<string> NodeArchitectures { get; init; } = [];
 
-    /// <summary>Builds the services with a <c>build</c> one after the other, base images first.</summary>
+    /// <summary>Builds services one after the other, after the services whose images they use.</summary>
     /// <param name="folder">The project folder.</param>
     /// <returns>The images' ids (<c>sha256:…</c>), by service.</returns>
-    /// <exception cref="CliException">A build failed; the message names the service.</exception>
-    public async Task<IReadOnlyDictionary<string, string>> RunAsync(
+    /// <exception cref="CliException">This machine cannot build, or a build failed; the message names the service.</exception>
+    public async Task<Dictionary<string, string>> RunAsync(
         StackSpec stack,
+        IReadOnlyCollection<string> services,
         string folder,
         CancellationToken ct
     )
     {
+        if (services.Count == 0)
+            return [];
+        var architecture = await ReadArchitectureAsync(services, ct);
         var arguments = new DockerBuildCommandBuilder(
             folder,
             stack.Secrets.ToDictionary(s => s.Name),
             stack.Services.ToDictionary(s => s.Name, s => s.Container.Image)
         );
-        var ids = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (var service in SortByDependencies(stack.Services))
-            ids[service.Name] = await BuildAsync(
-                service.Name,
-                service.Build!,
-                service.Container.Image,
-                arguments,
-                folder,
-                ct
-            );
+
+        // A migration has the build of its service.
+        Dictionary<string, string> idsByBuild = [];
+        Dictionary<string, string> ids = [];
+        foreach (var service in AddBases(SortByDependencies(stack.Services), services))
+        {
+            var build = service.Build! with { Platforms = ChoosePlatforms(service, architecture) };
+            var key = $"{service.Container.Image} {JsonWithoutDefaults.Write(build)}";
+            if (!idsByBuild.TryGetValue(key, out var id))
+                idsByBuild[key] = id = await BuildAsync(
+                    service.Name,
+                    build,
+                    service.Container.Image,
+                    arguments,
+                    folder,
+                    ct
+                );
+            if (services.Contains(service.Name))
+                ids[service.Name] = id;
+        }
 
         return ids;
     }
@@ -65,6 +82,52 @@ internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
         }
 
         return ordered;
+    }
+
+    private static IEnumerable<ServiceSpec> AddBases(IReadOnlyList<ServiceSpec> sorted, IEnumerable<string> services)
+    {
+        var needed = services.ToHashSet();
+        foreach (var service in sorted.Reverse().Where(service => needed.Contains(service.Name)))
+            needed.UnionWith(
+                service.Build!.AdditionalContexts.Values.Select(BuildSpec.GetContextService).OfType<string>()
+            );
+        return sorted.Where(service => needed.Contains(service.Name));
+    }
+
+    // Docker's own platform is not named, because some base images carry none.
+    private IReadOnlyList<string> ChoosePlatforms(ServiceSpec service, string ownArchitecture)
+    {
+        if (service.Build!.Platforms is [_, ..] declared)
+            return declared;
+        if (service.Placement.Platform is { } platform)
+            return [platform];
+        return NodeArchitectures is [var first, ..] && !NodeArchitectures.Contains(ownArchitecture)
+            ? [$"linux/{first}"]
+            : [];
+    }
+
+    private async Task<string> ReadArchitectureAsync(IEnumerable<string> services, CancellationToken ct)
+    {
+        using var output = new MemoryStream();
+        try
+        {
+            await LocalImageUploader.RunDockerAsync(
+                environment,
+                ["version", "--format", "{{.Server.Arch}}"],
+                output,
+                ct
+            );
+            return Encoding.UTF8.GetString(output.ToArray()).Trim();
+        }
+        catch (CliException ex)
+        {
+            throw new CliException(
+                ExitCode.Error,
+                $"Cannot build {string.Join(", ", services)}, because Docker does not run on this machine. {ex.Message}",
+                "Start Docker, or set DOCKER_HOST to another engine. Or push the image to a registry, and name it with `image:`. Or keep the image that runs with --no-build.",
+                ex
+            );
+        }
     }
 
     private async Task<string> BuildAsync(
@@ -111,7 +174,7 @@ internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
             );
     }
 
-    private static async Task<int> RunDockerAsync(
+    private async Task<int> RunDockerAsync(
         IReadOnlyList<string> arguments,
         BuildSpec build,
         string folder,
@@ -119,7 +182,7 @@ internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
         CancellationToken ct
     )
     {
-        var start = new ProcessStartInfo(Executable, arguments)
+        var start = new ProcessStartInfo(environment.DockerProgram, arguments)
         {
             WorkingDirectory = folder,
             RedirectStandardInput = true,

@@ -258,8 +258,7 @@ internal sealed class LocalImageUploader(ApiClient api, CliEnvironment environme
         }
     }
 
-    private static CliException CreateNoDockerError() =>
-        new(ExitCode.Error, "Cannot run the docker command to read the image.");
+    private static CliException CreateNoDockerError() => new(ExitCode.Error, "Cannot run the docker command.");
 
     /// <returns>Null if docker is not installed.</returns>
     private static Process? Start(CliEnvironment environment, IReadOnlyList<string> arguments)

@@ -37,6 +37,9 @@ internal sealed class CommandContext(
 
     public bool IsQuiet => Get(Common.Quiet);
 
+    /// <summary>Whether a user can see a question and answer it.</summary>
+    public bool IsInteractive => Environment.InIsTerminal && Environment.OutIsTerminal;
+
     public bool IsDryRun => Get(Common.DryRun);
 
     public IReadOnlyList<string> AcceptedDangers => GetAll(Common.Accept);

@@ -29,6 +29,27 @@ internal sealed class SharedArguments(CliEnvironment environment, CompletionName
             CompletionSource.Services
         );
 
+    /// <summary>Any number of the services of the project.</summary>
+    public Argument<string[]> CreateProjectServicesArgument(
+        string description = "Services of the project (default: all)"
+    )
+    {
+        var services = ToVariadic(CreateNameArgument("SERVICE", description, CompletionSource.Services));
+        services.Arity = ArgumentArity.ZeroOrMore;
+        return services;
+    }
+
+    public Argument<string[]> CreateTaskOwnersArgument()
+    {
+        const string Description =
+            "Services of the project, or one stack (default: the project, or all tasks outside a project)";
+        var names = ToVariadic(
+            CreateNameArgument("SERVICE|STACK", Description, CompletionSource.Stacks, CompletionSource.Services)
+        );
+        names.Arity = ArgumentArity.ZeroOrMore;
+        return names;
+    }
+
     public Argument<string> CreateTaskArgument() =>
         CreateNameArgument("TASK", "Task name, for example shop_web.1, or ID", CompletionSource.Tasks);
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gantry.Cli.Commands.Projects;
 using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Cli.Commands;
@@ -29,6 +30,8 @@ internal sealed class SharedOptions(CompletionNameProvider names)
             Recursive = true,
             CompletionSources = { _ => names.GetNames(CompletionSource.Contexts) },
         };
+
+    public ProjectOptions Project => field ??= new();
 
     public Option<bool> Debug =>
         field ??= new("--debug")
@@ -72,6 +75,12 @@ internal sealed class SharedOptions(CompletionNameProvider names)
         field ??= new("--watch", "-w") { Description = "Keep running and update the output when something changes" };
 
     public Option<bool> Yes => field ??= new("--yes", "-y") { Description = "Do not ask for confirmation" };
+
+    public Option<bool> RemoveOrphans =>
+        field ??= new("--remove-orphans")
+        {
+            Description = "Remove services that are no longer in the compose file, without asking",
+        };
 
     public Option<bool> Detach =>
         field ??= new("--detach", "-d") { Description = "Exit immediately; the operation continues in the background" };

@@ -60,6 +60,8 @@ internal static class StackChangePlanFormatter
             PrintService(printer, service);
         PrintResources(printer, "network", plan.Networks, showsUnchanged);
         PrintResources(printer, "volume", plan.Volumes, showsUnchanged);
+        if (plan.ChangesVariables)
+            printer.WriteLine($"{FormatSymbol(printer, PlannedChangeType.Update)} stored variables");
         foreach (var warning in WarningSummary.Format(response.GetWarningGroups(), context.Get(context.Common.Verbose)))
             printer.WriteWarningLine(warning);
         printer.WriteLine(FormatSummary(plan));
@@ -73,6 +75,7 @@ internal static class StackChangePlanFormatter
             .Services.Select(s => s.Kind)
             .Concat(plan.Networks.Select(n => n.Kind))
             .Concat(plan.Volumes.Select(v => v.Kind))
+            .Append(plan.ChangesVariables ? PlannedChangeType.Update : PlannedChangeType.None)
             .ToList();
         return $"Plan: {Count(PlannedChangeType.Create)} to create, {Count(PlannedChangeType.Replace)} to replace, "
             + $"{Count(PlannedChangeType.Update)} to update in place, {Count(PlannedChangeType.Remove)} to remove.";

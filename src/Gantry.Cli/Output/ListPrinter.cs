@@ -29,7 +29,7 @@ internal sealed class ListPrinter<T>(
                 PrintYaml(items, list);
                 break;
             case OutputFormat.Table table:
-                PrintLines(BuildTable(items, table.IsWide).FormatLines());
+                PrintLines(BuildTable(items, table.IsWide).FormatLines(isFull ? null : printer.Width));
                 break;
             case OutputFormat.Template { Text.IsTable: true } template:
                 PrintTemplateTable(items, template.Text);
@@ -107,10 +107,13 @@ internal sealed class ListPrinter<T>(
     private TextTable BuildTable(List<T> items, bool isWide)
     {
         var columns = definition.Columns.Where(c => isWide || !c.IsWide).ToList();
-        var table = new TextTable([.. columns.Select(c => c.Header)]);
+        var table = new TextTable([.. columns.Select(c => c.Header)])
+        {
+            OptionalColumns = isWide ? [] : definition.OptionalColumns,
+        };
         for (var i = 0; i < items.Count; i++)
         {
-            var context = CreateCellContext(items, i, isFull);
+            var context = CreateCellContext(items, i, cutsText: !isWide);
             table.Add([.. columns.Select(c => c.Text(items[i], context))]);
         }
 
@@ -122,12 +125,12 @@ internal sealed class ListPrinter<T>(
         var table = new TextTable(template.FormatHeader().Split('\t'));
         for (var i = 0; i < items.Count; i++)
             table.Add(RenderTemplate(items, i, template).Split('\t'));
-        PrintLines(table.FormatLines());
+        PrintLines(table.FormatLines(maxWidth: null));
     }
 
     private string RenderTemplate(List<T> items, int index, FormatTemplate template)
     {
-        var context = CreateCellContext(items, index, isFull);
+        var context = CreateCellContext(items, index, cutsText: true);
         var cells = definition.Columns.ToDictionary(
             c => c.Header.Replace(" ", ""),
             c => c.Text(items[index], context),
@@ -136,6 +139,9 @@ internal sealed class ListPrinter<T>(
         return template.Write(cells, JsonSerializer.SerializeToElement(items[index], definition.Json));
     }
 
-    private TableCellContext<T> CreateCellContext(List<T> items, int index, bool full) =>
-        new(printer.Environment.Time.GetUtcNow(), full, index > 0 ? items[index - 1] : null);
+    private TableCellContext<T> CreateCellContext(List<T> items, int index, bool cutsText) =>
+        new(printer.Environment.Time.GetUtcNow(), isFull, index > 0 ? items[index - 1] : null)
+        {
+            CutsText = cutsText && printer.IsTerminal && !isFull,
+        };
 }

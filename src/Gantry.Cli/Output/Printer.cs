@@ -12,10 +12,20 @@ internal sealed class Printer(CliEnvironment environment)
 
     public bool IsTerminal => environment.OutIsTerminal;
 
+    /// <summary>The columns of the terminal; null if the output is not one.</summary>
+    public int? Width => IsTerminal ? environment.Columns() : null;
+
     public void WriteLine(string text = "")
     {
         environment.Out.Write(text);
         environment.Out.Write('\n');
+    }
+
+    /// <summary>Prints a table that fits the terminal. In a pipe, each row has one line.</summary>
+    public void WriteTable(TextTable table)
+    {
+        foreach (var line in table.FormatLines(Width))
+            WriteLine(line);
     }
 
     /// <summary>Writes text unchanged, for example a part of a redrawn screen.</summary>

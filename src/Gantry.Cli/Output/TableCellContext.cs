@@ -8,9 +8,12 @@ internal readonly record struct TableCellContext<T>(DateTimeOffset Now, bool IsF
 {
     private const string Ellipsis = "…";
 
+    /// <summary>Whether long texts are cut. Only a terminal gets them so, and not with <c>-o wide</c>.</summary>
+    public bool CutsText { get; init; }
+
     public string FormatId(string id) =>
         IsFull || id.Length <= Model.Ids.RandomId.ShownLength ? id : id[..Model.Ids.RandomId.ShownLength];
 
     public string Truncate(string text, int length) =>
-        IsFull || text.Length <= length ? text : text[..(length - 1)] + Ellipsis;
+        !CutsText || text.Length <= length ? text : text[..(length - 1)] + Ellipsis;
 }

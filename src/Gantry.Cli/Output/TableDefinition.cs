@@ -18,6 +18,9 @@ internal sealed record TableDefinition<T>(
     /// <summary>Order of rows; null keeps the server's order.</summary>
     public Comparison<T>? Order { get; init; }
 
+    /// <inheritdoc cref="TextTable.OptionalColumns"/>
+    public IReadOnlyList<string> OptionalColumns { get; init; } = [];
+
     /// <summary>Selects the items to show; null shows all.</summary>
     public Func<T, bool>? Scope { get; init; }
 

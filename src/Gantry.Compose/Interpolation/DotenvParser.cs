@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Compose.Reading;
 
 namespace Gantry.Compose.Interpolation;
@@ -8,6 +9,9 @@ public sealed class DotenvParser
     // Limits the total size of a file's values: each line can contain the previous one twice.
     private const long MaxTotal = 8L * 1024 * 1024;
 
+    // Each line can use all before it, so the lists could grow with the square of the file.
+    private const int MaxReferences = 100;
+
     private readonly string _file;
     private readonly string _text;
     private readonly ComposeProblemCollector _problems = new();
@@ -15,6 +19,10 @@ public sealed class DotenvParser
     private readonly VariableInterpolator _template;
     private readonly Dictionary<string, string> _values = new(StringComparer.Ordinal);
     private readonly Dictionary<string, CutValue> _cut = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, IReadOnlyList<string>> _references = new(StringComparer.Ordinal);
+
+    /// <summary>The variables that the current line has used so far.</summary>
+    private readonly SortedSet<string> _referenced = new(StringComparer.Ordinal);
     private string? _missing;
     private int _index;
     private int _line = 1;
@@ -31,7 +39,11 @@ public sealed class DotenvParser
         _text = text.TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal);
         _find = find;
         _template = new VariableInterpolator(
-            name => find(name) ?? UseOwn(name) ?? earlier?.GetValueOrDefault(name),
+            name =>
+            {
+                _referenced.UnionWith([name, .. _references.GetValueOrDefault(name, [])]);
+                return find(name) ?? UseOwn(name) ?? earlier?.GetValueOrDefault(name);
+            },
             name => _missing = name
         );
     }
@@ -107,7 +119,7 @@ public sealed class DotenvParser
     }
 
     private DotenvParseResult ToResult() =>
-        new(_values, _problems.ToSortedList([_file])) { CutValues = [.. _cut.Values] };
+        new(_values, _problems.ToSortedList([_file])) { CutValues = [.. _cut.Values], References = _references };
 
     // A value that contains a cut one is cut too.
     private string? UseOwn(string name)
@@ -119,6 +131,8 @@ public sealed class DotenvParser
     private void Set(string name, string value)
     {
         _values[name] = value;
+        _references[name] = [.. _referenced.Take(MaxReferences)];
+        _referenced.Clear();
         if (_missing is null)
             _cut.Remove(name);
         else
@@ -332,4 +346,8 @@ public sealed record DotenvParseResult(
 )
 {
     public IReadOnlyList<CutValue> CutValues { get; init; } = [];
+
+    /// <summary>By name, the variables that its value uses, directly or through earlier lines.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<string>> References { get; init; } =
+        ReadOnlyDictionary<string, IReadOnlyList<string>>.Empty;
 }

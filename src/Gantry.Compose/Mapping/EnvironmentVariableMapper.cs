@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Compose.Interpolation;
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
@@ -51,7 +52,7 @@ internal static class EnvironmentVariableMapper
             var declaration = new EnvFileDeclaration();
             Table.Read(item, declaration);
             if (declaration.Path is { } path)
-                ReadFile(service, item, path, declaration);
+                ReadFileWithStoredVariables(service, item, path, declaration);
             else if (item.Node is YamlNode.Mapping map && map["path"] is null or { IsNull: true })
                 item.ReportError("no_path", $"{item.Path} has no path.");
         }
@@ -96,6 +97,24 @@ internal static class EnvironmentVariableMapper
                 );
             else
                 service.Scope.Log.Warn(position, "variable_not_set", cut.Describe());
+        }
+    }
+
+    // The stored variables act as the project's .env, which then need not exist.
+    private static void ReadFileWithStoredVariables(
+        ServiceDeclaration service,
+        YamlValue item,
+        string path,
+        EnvFileDeclaration declaration
+    )
+    {
+        var stored = PathNormalizer.Clean(path) == ".env" ? service.Scope.Bundle.StoredVariables : null;
+        declaration.IsRequired &= stored is null;
+        ReadFile(service, item, path, declaration);
+        foreach (var (name, value) in stored ?? ReadOnlyDictionary<string, string>.Empty)
+        {
+            service.FileEnvironment[name] = value;
+            service.FileSecrets.Remove(name);
         }
     }
 

@@ -21,15 +21,26 @@ public sealed class ComposeBundleGatherer(ProjectEnvironment environment)
     private readonly Dictionary<string, string> _dotenv = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _encryptedIn = new(StringComparer.Ordinal);
     private readonly Dictionary<string, CutValue> _cut = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, IReadOnlyList<string>> _references = new(StringComparer.Ordinal);
     private readonly List<string> _envFiles = [];
     private readonly List<string> _notes = [];
+    private IReadOnlyDictionary<string, string> _stored = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>Whether the user has named the env files. Their values then take precedence over stored ones.</summary>
+    private bool _hasNamedEnvFiles;
 
     /// <exception cref="ProjectException">A file cannot be read or lies outside the project.</exception>
-    public async Task<GatheredComposeBundle> GatherAsync(ComposeFileOptions source, CancellationToken ct)
+    public async Task<GatheredComposeBundle> GatherAsync(ComposeFileOptions source, CancellationToken ct) =>
+        SeparateStoredVariables(await ReadAsync(source, ct));
+
+    private async Task<GatheredComposeBundle> ReadAsync(ComposeFileOptions source, CancellationToken ct)
     {
+        _stored = source.StoredVariables ?? _stored;
+
         // If this .env names the compose files, the .env in their folder is read after it.
         var givenEnvFiles =
             source.EnvFiles.Count > 0 ? source.EnvFiles : Split(environment.Variable(EnvFilesVariable), ",");
+        _hasNamedEnvFiles = givenEnvFiles.Count > 0;
         var suggestion = ResolveProjectFolder(source, source.Files);
         await (givenEnvFiles.Count > 0 ? ReadEnvFilesAsync(givenEnvFiles, ct) : ReadDotenvAsync(suggestion, ct));
         var paths = ResolvePaths(source, suggestion);
@@ -46,6 +57,7 @@ public sealed class ComposeBundleGatherer(ProjectEnvironment environment)
         {
             ProjectDirectory = folder,
             Selection = source.Selection,
+            StoredVariables = _stored.Count > 0 ? _stored : null,
         };
         var result = ComposeReader.Read(source.StackName ?? NameFromVariables, bundle, needed.Texts);
         return new GatheredComposeBundle(ResolveStackName(source, result), bundle, result, _notes);
@@ -54,16 +66,52 @@ public sealed class ComposeBundleGatherer(ProjectEnvironment environment)
     /// <summary>Like <see cref="GatherAsync"/>, but for a deploy: adds the values of configs and secrets.</summary>
     public async Task<GatheredComposeBundle> GatherWholeAsync(ComposeFileOptions source, CancellationToken ct)
     {
-        var gathered = await GatherAsync(source, ct);
+        var gathered = await ReadAsync(source, ct);
         if (gathered.Reading is not ComposeReadResult.ValidStack accepted)
-            return gathered;
+            return SeparateStoredVariables(gathered);
         var secretReader = CreateSecretReader(source, gathered);
         var bundle = gathered.Bundle with
         {
             Files = [.. gathered.Bundle.Files, .. await secretReader.ReadAsync(accepted.Stack, ct)],
             Variables = gathered.Bundle.Variables.Merge(secretReader.ReadVariables(accepted.Stack)),
         };
-        return gathered with { Bundle = bundle };
+        return SeparateStoredVariables(gathered with { Bundle = bundle });
+    }
+
+    /// <summary>
+    /// Leaves only the local values in the bundle, and says which of them take precedence. The server adds the stored ones, and
+    /// so can change or remove them later.
+    /// </summary>
+    private GatheredComposeBundle SeparateStoredVariables(GatheredComposeBundle gathered)
+    {
+        var used = gathered.Bundle.Variables.Keys.Order(StringComparer.Ordinal).ToList();
+        var overriding = used.FindAll(name => FindOverriding(name) is not null);
+        var derived = used.Except(overriding)
+            .Where(name => _references.GetValueOrDefault(name) is [_, ..])
+            .ToDictionary(name => name, name => _references[name]);
+        var bundle = gathered.Bundle with
+        {
+            Variables = used.Where(name => FindLocal(name) is not null)
+                .ToDictionary(name => name, name => FindLocal(name)!),
+            StoredVariables = null,
+            OverridingVariables = overriding is [] ? null : overriding,
+            DerivedVariables = derived.Count == 0 ? null : derived,
+        };
+
+        var differing = _stored
+            .Keys.Where(name => FindLocal(name) is { } local && local != _stored[name])
+            .Order(StringComparer.Ordinal)
+            .ToList();
+        var losing = differing.FindAll(name => FindOverriding(name) is null && _dotenv.ContainsKey(name));
+        var winning = differing.FindAll(overriding.Contains);
+        List<string> notes = [.. gathered.Notes];
+        if (losing is [_, ..])
+            notes.Add($"Using the stored value of {string.Join(", ", losing)}, not that in .env.");
+        if (winning is [_, ..])
+            notes.Add(
+                $"Using the value of {string.Join(", ", winning)} from the shell or --env-file, not the stored one."
+            );
+        return gathered with { Bundle = bundle, Notes = notes };
     }
 
     /// <returns>One sentence for each config or secret whose value a deploy could not read.</returns>
@@ -87,7 +135,12 @@ public sealed class ComposeBundleGatherer(ProjectEnvironment environment)
             : Path.PathSeparator.ToString();
         return Split(Find(FilesVariable), separator) is { Count: > 0 } named
             ? named
-            : DefaultComposeFileNames.Find(folder, environment.Root, _notes.Add);
+            :
+            [
+                .. DefaultComposeFileNames
+                    .Find(folder, environment.Root, _notes.Add)
+                    .Take(source.SkipsOverride ? 1 : 2),
+            ];
     }
 
     private string ResolveProjectFolder(ComposeFileOptions source, IReadOnlyList<string> files)
@@ -156,7 +209,9 @@ public sealed class ComposeBundleGatherer(ProjectEnvironment environment)
             return ReadOnlyDictionary<string, string>.Empty;
         }
 
-        var result = DotenvParser.Parse(displayText, text, find, _dotenv);
+        var result = DotenvParser.Parse(displayText, text, find, _stored.Merge(_dotenv));
+        foreach (var (name, references) in result.References)
+            _references[name] = references;
         foreach (var name in result.Values.Keys)
             _cut.Remove(name);
         foreach (var cut in result.CutValues)
@@ -194,7 +249,12 @@ public sealed class ComposeBundleGatherer(ProjectEnvironment environment)
     private static List<string> Split(string? text, string separator) =>
         [.. (text ?? "").Split(separator, StringSplitOptions.RemoveEmptyEntries)];
 
-    private string? FindPlain(string name) => environment.FindVariable(name) ?? _dotenv.GetValueOrDefault(name);
+    private string? FindPlain(string name) =>
+        FindOverriding(name) ?? _stored.GetValueOrDefault(name) ?? _dotenv.GetValueOrDefault(name);
+
+    private string? FindLocal(string name) => environment.FindVariable(name) ?? _dotenv.GetValueOrDefault(name);
+
+    private string? FindOverriding(string name) => _hasNamedEnvFiles ? FindLocal(name) : environment.FindVariable(name);
 
     /// <exception cref="ProjectException">Only an encrypted file has the value.</exception>
     private string? Find(string name) =>
@@ -206,7 +266,7 @@ public sealed class ComposeBundleGatherer(ProjectEnvironment environment)
         );
 
     private string? FindSecret(string name) =>
-        environment.Variable(name) is null && _cut.TryGetValue(name, out var cut)
+        environment.Variable(name) is null && !_stored.ContainsKey(name) && _cut.TryGetValue(name, out var cut)
             ? throw new ProjectException(ProjectFailure.Invalid, cut.Describe())
             : Find(name);
 
@@ -241,6 +301,12 @@ public sealed record ComposeFileOptions(
 {
     /// <inheritdoc cref="Bundle.Selection"/>
     public ServiceSelection? Selection { get; init; }
+
+    /// <inheritdoc cref="Bundle.StoredVariables"/>
+    public IReadOnlyDictionary<string, string>? StoredVariables { get; init; }
+
+    /// <summary>Leaves out the override file that would be found by its default name.</summary>
+    public bool SkipsOverride { get; init; }
 }
 
 /// <summary>A bundle of local compose files and the result of reading it.</summary>

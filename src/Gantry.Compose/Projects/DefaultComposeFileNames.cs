@@ -45,6 +45,8 @@ public static class DefaultComposeFileNames
         );
     }
 
+    public static bool IsOverride(string path) => Overrides.Contains(Path.GetFileName(path));
+
     /// <summary>Whether the folder or one of its parents has a compose file.</summary>
     public static bool Exists(string? folder) =>
         folder is not null

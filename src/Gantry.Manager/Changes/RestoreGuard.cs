@@ -12,8 +12,7 @@ internal static class RestoreGuard
         var tx = context.Tx;
         if (
             outcome is not StackChangeOutcome.DeploymentStarted { Stack: var name }
-            || tx.Base.FindStack(name) is not { IsStopped: true }
-            || tx.State.FindStack(name) is not { IsStopped: false, IsRemoved: false }
+            || !StartsService(tx, name)
             || FindRestore(tx.State, name) is not { } restore
         )
             return outcome;
@@ -21,6 +20,16 @@ internal static class RestoreGuard
         return new StackChangeOutcome.Rejected(
             $"Stack '{name}' cannot start while operation {restore.Id} restores its volumes. Wait for that, or cancel it: gantry operation ls"
         );
+    }
+
+    private static bool StartsService(Transaction tx, string name)
+    {
+        if (
+            tx.Base.FindStack(name) is not { } before
+            || tx.State.FindStack(name) is not { IsStopped: false, IsRemoved: false } after
+        )
+            return false;
+        return before.IsStopped || (before.StoppedServices ?? []).Any(service => !after.Stops(service));
     }
 
     private static NodeOperation? FindRestore(Snapshot state, string stack) =>

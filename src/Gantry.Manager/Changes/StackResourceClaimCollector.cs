@@ -1,4 +1,5 @@
 using Gantry.Model.Ingress;
+using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Changes;
@@ -40,6 +41,18 @@ internal static class StackResourceClaimCollector
                 )
                 .Distinct(),
         ];
+
+    /// <summary>Returns the claims that a stack keeps while it is down: all but its ports and routes.</summary>
+    public static IReadOnlyList<ExclusiveResourceClaim> CollectWithoutEndpoints(StackSpec stack) =>
+        Collect(stack with { Services = [.. stack.Services.Select(WithoutEndpoints)] });
+
+    private static ServiceSpec WithoutEndpoints(ServiceSpec service) =>
+        service with
+        {
+            Ports = [],
+            Ingress = [],
+            Container = service.Container with { HostPorts = [] },
+        };
 
     // Browsers trust all paths of a host alike: another stack with /login there would get its passwords and cookies.
     private static IEnumerable<string> GetRouteClaims(IngressRoute route) =>

@@ -31,6 +31,7 @@ using Gantry.Manager.Features.Sources;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Features.Standalone;
 using Gantry.Manager.Features.Standbys;
+using Gantry.Manager.Features.Status;
 using Gantry.Manager.Features.Tasks;
 using Gantry.Manager.Features.Telemetry;
 using Gantry.Manager.Features.Upgrades;
@@ -52,6 +53,7 @@ internal static class FeatureRegistration
             .AddStandbys()
             .AddCluster()
             .AddConditions()
+            .AddStatus()
             .AddDeployments()
             .AddDistribution()
             .AddEvents()

@@ -13,6 +13,7 @@ using Gantry.Model.Provisioning;
 using Gantry.Model.Registries;
 using Gantry.Model.Secrets;
 using Gantry.Model.Sources;
+using Gantry.Model.Stacks;
 using Gantry.Model.Upgrades;
 
 namespace Gantry.Model.Api;
@@ -180,6 +181,10 @@ namespace Gantry.Model.Api;
 [JsonSerializable(typeof(WatchEvent<StackRevisionItem>))]
 [JsonSerializable(typeof(StartUpgradeRequest))]
 [JsonSerializable(typeof(StoredFileAnswers))]
+[JsonSerializable(typeof(StackEnvironment))]
+[JsonSerializable(typeof(DeployInputs))]
+[JsonSerializable(typeof(ChangeVariablesRequest))]
+[JsonSerializable(typeof(StatusReport))]
 [JsonSerializable(typeof(StoredProjectTree))]
 [JsonSerializable(typeof(StoredRegistryLogin))]
 [JsonSerializable(typeof(SwarmDeployRequest))]

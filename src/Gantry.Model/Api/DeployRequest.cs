@@ -46,6 +46,17 @@ public sealed record DeployRequest(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? InPlace { get; init; }
 
+    /// <summary>
+    /// By service, the <see cref="Services.BuildSpec.InputHash"/> of the client's sources. The deploy is refused if such a service
+    /// would run an image of other sources.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? BuildInputs { get; init; }
+
+    /// <summary>The user's answer to store as <see cref="DeployInputs.UsesIgnoredOverride"/>; null if none was given.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? UsesIgnoredOverride { get; init; }
+
     /// <summary>Instead of deploying the selected service, runs this command once in a container of it. No revision is stored.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public OneOffCommandRequest? Run { get; init; }

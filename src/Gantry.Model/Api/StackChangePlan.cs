@@ -19,12 +19,21 @@ public sealed record StackChangePlan(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? MissingChunks { get; init; }
 
+    /// <summary>The routes and published ports that nothing in the stack would serve any more; null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? RemovedEndpoints { get; init; }
+
+    /// <summary>Whether the stored variables of the stack change, also those that no service uses.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ChangesVariables { get; init; }
+
     /// <summary>The internal error because of which the effects are unknown; otherwise null.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Problem { get; init; }
 
     public bool IsEmpty =>
-        Services.All(s => s.Kind == PlannedChangeType.None)
+        !ChangesVariables
+        && Services.All(s => s.Kind == PlannedChangeType.None)
         && Networks.All(n => n.Kind == PlannedChangeType.None)
         && Volumes.All(v => v.Kind == PlannedChangeType.None);
 }

@@ -7,7 +7,7 @@ namespace Gantry.Model.Api;
 
 /// <summary>A stack as returned by the API.</summary>
 /// <param name="State">
-/// <c>running</c>, <c>updating</c>, <c>degraded</c>, <c>crash loop</c>, <c>stopped</c> or <c>removing</c>.
+/// <c>running</c>, <c>updating</c>, <c>degraded</c>, <c>crash loop</c>, <c>stopped</c>, <c>down</c> or <c>removing</c>.
 /// </param>
 /// <param name="Wanted">Tasks that should be in service, over all services.</param>
 /// <param name="DeploymentId">The newest deployment; null when there was none.</param>

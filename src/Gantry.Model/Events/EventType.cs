@@ -95,6 +95,7 @@ public static class EventType
     public const string StackRolledBack = "stack.rolled_back";
     public const string StackStarting = "stack.starting";
     public const string StackStopping = "stack.stopping";
+    public const string StackVariablesChanged = "stack.variables_changed";
     public const string TaskCrashLoop = "task.crash_loop";
     public const string TaskCrashLoopOver = "task.crash_loop_over";
     public const string TaskEngineWarned = "task.engine_warned";

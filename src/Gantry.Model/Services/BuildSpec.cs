@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Services;
 
@@ -13,6 +14,13 @@ public sealed record BuildSpec(string Context)
     /// built.
     /// </summary>
     public bool IsOnlySource { get; init; }
+
+    /// <summary>
+    /// The hash of the context, the Dockerfile and the arguments that the service's image was built from. A deploy sets it.
+    /// Null if that is unknown.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? InputHash { get; init; }
 
     /// <summary>Path in the context. Null is <c>Dockerfile</c>.</summary>
     public string? Dockerfile { get; init; }

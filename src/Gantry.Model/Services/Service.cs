@@ -27,7 +27,7 @@ public sealed record Service(
         init => field = value ?? ReadOnlyDictionary<string, int>.Empty;
     } = ReadOnlyDictionary<string, int>.Empty;
 
-    /// <summary>Stopped by <c>stack stop</c>: it should have no tasks, but everything else is kept.</summary>
+    /// <summary>Stopped alone or with its stack: it should have no tasks, but everything else is kept.</summary>
     public bool IsStopped { get; init; }
 
     /// <summary>Being removed: its tasks are stopped and removed, then the record is deleted.</summary>

@@ -34,6 +34,18 @@ public sealed record Bundle(
     /// </summary>
     public string? EnvFile { get; init; }
 
+    /// <summary>The variables that the cluster keeps for the stack. The server sets them, whatever a request says.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? StoredVariables { get; init; }
+
+    /// <summary>The <see cref="Variables"/> from the shell or <c>--env-file</c>. Only these take precedence over stored ones.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? OverridingVariables { get; init; }
+
+    /// <summary>For each of the <see cref="Variables"/> whose line in an env file refers to others, their names.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, IReadOnlyList<string>>? DerivedVariables { get; init; }
+
     /// <summary>Ids (<c>sha256:…</c>) of the images that the client built, by service.</summary>
     public IReadOnlyDictionary<string, string> BuiltImages
     {

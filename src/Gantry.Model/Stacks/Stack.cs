@@ -73,11 +73,26 @@ public sealed record Stack(
     /// <summary>Stopped by <c>stack stop</c>; a deploy starts it again.</summary>
     public bool IsStopped { get; init; }
 
+    /// <summary>Together with <see cref="IsStopped"/>: other stacks may take its ports and routes.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsDown { get; init; }
+
+    /// <summary>The services that stay stopped while the others run, until a deploy covers them. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? StoppedServices
+    {
+        get;
+        init => field = value is [] ? null : value;
+    }
+
     /// <summary>Being removed: the record is deleted after its last task.</summary>
     public bool IsRemoved { get; init; }
 
     /// <summary>Together with <see cref="IsRemoved"/>: its volumes are removed too.</summary>
     public bool RemovesVolumes { get; init; }
+
+    /// <summary>Whether a service of this stack should have no tasks.</summary>
+    public bool Stops(string service) => IsStopped || StoppedServices?.Contains(service) is true;
 }
 
 /// <summary>An unexpected error while a stack was reconciled.</summary>

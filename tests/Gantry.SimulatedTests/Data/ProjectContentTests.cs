@@ -149,7 +149,7 @@ public sealed class ProjectContentTests
     {
         await using var cluster = await StartAsync();
         await cluster.DeployAsync("shop", Compose.Replace("replicas: 2", "replicas: 0", StringComparison.Ordinal));
-        cluster.WriteFile("key", (await cluster.RunAsync("cluster backup key")).Out);
+        cluster.WriteFile("key", (await cluster.RunAsync("backup key")).Out);
         var key = RecoveryKey.ReadFile(cluster.GetClientPath("key"));
         await cluster.RunAsync($"cluster backup {cluster.GetClientPath("all")}");
         await cluster["one"].StopAsync();

@@ -201,7 +201,7 @@ public sealed class DataDirectoryTests
     public async Task A_machine_on_which_a_backup_is_restored_takes_the_place_of_the_manager_with_its_name()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
-        cluster.WriteFile("key", (await cluster.RunAsync("cluster backup key")).Out);
+        cluster.WriteFile("key", (await cluster.RunAsync("backup key")).Out);
         var backup = await cluster.BackUpAsync();
         foreach (var node in cluster.Nodes)
             node.PowerOff();

@@ -64,7 +64,7 @@ public sealed class DurableOperationTests
                 cluster["one"].PowerOff();
         };
 
-        var backup = await cluster.RunAsync("cluster backup run shop_db", on: cluster["three"]);
+        var backup = await cluster.RunAsync("backup run shop_db", on: cluster["three"]);
 
         Assert.False(cluster["one"].IsRunning);
         Assert.Equal("42 apples", (await cluster.RunAsync($"backup cat {backup.Out.Trim()} order")).Out);

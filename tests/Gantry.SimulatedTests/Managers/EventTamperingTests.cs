@@ -9,7 +9,7 @@ public sealed class EventTamperingTests
 {
     /// <summary>S50: an attacker with access to the store's file deletes the events of their actions.</summary>
     [Fact]
-    public async Task Event_verify_detects_an_event_deleted_from_the_database()
+    public async Task Audit_verify_detects_an_event_deleted_from_the_database()
     {
         await using var cluster = await TestCluster.StartAsync();
         var server = cluster["one"];
@@ -20,14 +20,14 @@ public sealed class EventTamperingTests
             await cluster.RunAsync($"user create {user} --role viewer --no-password");
         await server.StopAsync();
         await server.StartAsync();
-        Assert.StartsWith("All ", (await cluster.RunAsync("event verify")).Out, StringComparison.Ordinal);
+        Assert.StartsWith("All ", (await cluster.RunAsync("audit verify")).Out, StringComparison.Ordinal);
         await server.StopAsync();
 
         using (var database = SqliteDatabase.Open(Path.Combine(server.Settings.DataDirectory, "state.db")))
             Assert.Equal(1, database.Execute("DELETE FROM events WHERE value LIKE '%created user eve%'"));
 
         await server.StartAsync();
-        var found = await cluster.RunAsync("event verify", ExitCode.Error);
+        var found = await cluster.RunAsync("audit verify", ExitCode.Error);
         Assert.Matches("missing: one or more events between .*created user ana.* and .*created user zoe", found.Error);
     }
 

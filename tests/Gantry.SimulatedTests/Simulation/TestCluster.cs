@@ -141,7 +141,7 @@ internal sealed partial class TestCluster : IAsyncDisposable
 
     public async Task<ClusterArchive> BackUpAsync() =>
         await new BackupLocation(
-            (await RunAsync("cluster backup run")).Out.Trim(),
+            (await RunAsync("backup run")).Out.Trim(),
             endpoint: null,
             Client.CreateEnvironment(Stream.Null, Stream.Null)
         ).ReadClusterArchiveAsync(TestContext.Current.CancellationToken);

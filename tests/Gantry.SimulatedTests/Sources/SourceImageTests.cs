@@ -1,4 +1,4 @@
-using Gantry.Manager.Features.Sources;
+using Gantry.Compose.Projects;
 using Gantry.Model.Deployments;
 using Gantry.SimulatedTests.Simulation;
 using Gantry.Testing.Engine;

@@ -20,7 +20,10 @@ public sealed class DeployWarningTests
         var deployed = await cluster.DeployAsync("shop", compose);
 
         Assert.All([strict.Error, verbose.Out], text => Assert.Matches("(?s)port 5432.*UNSET30", text));
-        Assert.Matches("^warning: .*port 5432.*\nwarning: .*29 more.*\nwarning: .*--verbose", deployed.Error);
+        Assert.Matches(
+            "^Stack shop .*\nwarning: .*port 5432.*\nwarning: .*29 more.*\nwarning: .*--verbose",
+            deployed.Error
+        );
     }
 
     [Fact]

@@ -31,7 +31,8 @@ public sealed class SelectedServiceTests
         await cluster.DeployAsync("shop", Compose(2));
         await cluster.RunAsync("stack redeploy shop");
         await cluster.RunAsync("stack stop shop");
-        await cluster.DeployAsync("shop", Compose(2), "--service db", ExitCode.Error);
+        await cluster.DeployAsync("shop", Compose(2), "--service db");
+        Assert.Equal(["db 2"], List(cluster));
     }
 
     [Fact]

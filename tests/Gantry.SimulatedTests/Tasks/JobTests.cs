@@ -69,7 +69,7 @@ public sealed class JobTests
             "jobs",
             "services: {tick: {image: 'sim:exit-0', x-gantry: {cron: {schedule: '@yearly', timezone: Asia/Tokyo, history: 1}}}}"
         );
-        Assert.Empty(await cluster.ListAsync<JobRun>("cron history jobs_tick"));
+        Assert.Empty(await cluster.ListAsync<JobRun>("job history jobs_tick"));
 
         await cluster.RunAsync("cron trigger jobs_tick");
         await cluster.RunAsync("cron trigger jobs_tick");

@@ -45,10 +45,10 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
     public async Task Built_images_run_and_only_changed_services_are_replaced()
     {
         await WriteComposeAsync(image: null);
-        var rejected = (await DeployAsync()).Expect(ExitCode.Error);
-        Assert.Contains("--build", rejected.Errors, StringComparison.Ordinal);
+        var rejected = (await DeployAsync("--no-build")).Expect(ExitCode.Error);
+        Assert.Contains("was not built", rejected.Errors, StringComparison.Ordinal);
 
-        (await DeployAsync("--build")).ExpectSuccess();
+        (await DeployAsync()).ExpectSuccess();
         var first = Assert.Single(await Server.Cluster.GetRunningAsync(_stack, Ct));
         Assert.Equal("one ok", await PageAsync(first.Id));
 
@@ -61,10 +61,37 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
         );
 
         await WriteAsync("app/page", "two");
-        (await DeployAsync("--build")).ExpectSuccess();
+        Assert.Contains(
+            "already up to date",
+            (await DeployAsync("--no-build")).ExpectSuccess().Output,
+            StringComparison.Ordinal
+        );
+        (await DeployAsync()).ExpectSuccess();
         var second = Assert.Single(await Server.Cluster.GetRunningAsync(_stack, Ct));
         Assert.NotEqual(first.Id, second.Id);
         Assert.Equal("two ok", await PageAsync(second.Id));
+    }
+
+    [Fact]
+    public async Task The_next_deploy_uses_what_the_build_command_has_built()
+    {
+        await WriteComposeAsync(image: null);
+        (await DeployAsync()).ExpectSuccess();
+
+        (
+            await RunAsync(
+                "build",
+                "-p",
+                _stack,
+                "-f",
+                Path.Combine(_project.FullName, "compose.yaml"),
+                "--build-arg",
+                "WORD=given"
+            )
+        ).ExpectSuccess();
+        (await DeployAsync()).ExpectSuccess();
+
+        Assert.Equal("one given", await PageAsync(Assert.Single(await Server.Cluster.GetRunningAsync(_stack, Ct)).Id));
     }
 
     [Fact]

@@ -75,7 +75,7 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
         );
         Assert.Contains(
             "manual",
-            (await RunAsync([], "cron", "history", job)).ExpectSuccess().Output,
+            (await RunAsync([], "job", "history", job)).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
         (await RunAsync([], "cron", "suspend", job)).ExpectSuccess();

@@ -17,7 +17,7 @@ public sealed class RestoreTests(LocalEngine engine)
         await using var server = await ServerProcess.StartAsync(engine, Ct);
         await server.DeployAndWaitAsync(stack, Composes.Sleeper(), Ct);
         var before = await server.Cluster.GetStartTimesAsync(stack, Ct);
-        var backup = await server.RunScriptAsync("gantry cluster backup run", Ct);
+        var backup = await server.RunScriptAsync("gantry backup run", Ct);
         await server.TerminateAsync(Ct);
         await File.WriteAllTextAsync(Path.Combine(server.DataDirectory, "state.db"), "damaged", Ct);
 
@@ -36,7 +36,7 @@ public sealed class RestoreTests(LocalEngine engine)
             Ct
         );
 
-        await server.RunScriptAsync($"gantry events verify; gantry stack ps {stack}", Ct);
+        await server.RunScriptAsync($"gantry audit verify; gantry stack ps {stack}", Ct);
         Assert.Equal(before, await server.Cluster.GetStartTimesAsync(stack, Ct));
     }
 
@@ -58,7 +58,7 @@ public sealed class RestoreTests(LocalEngine engine)
         await old.RunScriptAsync(
             """
             gantry node update --availability active m3
-            gantry cluster backup key > recovery.key
+            gantry backup key > recovery.key
             gantry cluster backup cluster.backup
             gantry volume move shop_data --to m3
             gantry exec shop_db sh -c 'echo after the backup > /d/order'

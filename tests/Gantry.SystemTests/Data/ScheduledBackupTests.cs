@@ -89,10 +89,10 @@ public sealed class ScheduledBackupTests(LocalEngine engine)
         );
 
         var owners = await server.RunScriptAsync(
-            $"for id in $(gantry cluster backup run {stack}_db); do gantry backup cat $id owner; done",
+            $"for id in $(gantry backup run {stack}_db); do gantry backup cat $id owner; done",
             Ct
         );
-        var failed = await server.CreateAdmin().RunAsync(Ct, "cluster", "backup", "run", $"{stack}_slow");
+        var failed = await server.CreateAdmin().RunAsync(Ct, "backup", "run", $"{stack}_slow");
 
         Assert.Equal(2, owners.Split('\n').Distinct().Count());
         Assert.Equal(3, (await server.Cluster.GetRunningAsync(stack, Ct)).Count);
@@ -214,7 +214,7 @@ public sealed class ScheduledBackupTests(LocalEngine engine)
         await server.StartAgainAsync(Ct);
         await server.WaitForStatusAsync(s => s.Backups[0].LastSuccessAt > first.LastSuccessAt, Ct);
 
-        var only = Assert.Single((await server.RunScriptAsync("gantry cluster backup ls -q", Ct)).Split('\n'));
+        var only = Assert.Single((await server.RunScriptAsync("gantry backup ls -q", Ct)).Split('\n'));
         Assert.True((await ClusterArchive.FindManifestAsync(only, Ct))?.HasPassphrase);
     }
 }

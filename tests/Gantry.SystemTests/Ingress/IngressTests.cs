@@ -237,7 +237,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         );
         Assert.Contains(
             $"{_stack}.test",
-            (await RunAsync("ingress", "certs")).ExpectSuccess().Output,
+            (await RunAsync("certificate", "ls")).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
         (await RunAsync("certificate", "rm", _stack)).Expect(ExitCode.Error);

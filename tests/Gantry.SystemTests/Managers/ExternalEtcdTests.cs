@@ -68,7 +68,7 @@ public sealed class ExternalEtcdTests(LocalEngine engine)
 
         async Task RestoreAsync(string backend, string[] arguments)
         {
-            var backup = await server.RunScriptAsync("gantry cluster backup run", Ct);
+            var backup = await server.RunScriptAsync("gantry backup run", Ct);
             await server.TerminateAsync(Ct);
             await StartAsync(backend, ["--restore", backup, .. arguments]);
         }
@@ -78,7 +78,7 @@ public sealed class ExternalEtcdTests(LocalEngine engine)
             server.Arguments = arguments;
             await server.StartAgainAsync(Ct);
             await server.WaitForStatusAsync(status => status.Restore is null, Ct);
-            await server.RunScriptAsync("gantry events verify", Ct);
+            await server.RunScriptAsync("gantry audit verify", Ct);
             Assert.Equal(backend, (await server.Api.GetStatusAsync(Ct)).StoreBackend);
         }
     }

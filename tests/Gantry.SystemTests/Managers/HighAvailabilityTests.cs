@@ -75,7 +75,7 @@ public sealed class HighAvailabilityTests
             async () => (await m2.Api.GetStatusAsync(Ct)).StoreBackend == "sqlite",
             "the store is in SQLite"
         );
-        await cluster.RunAsync(m2, "gantry service restart app_web; gantry events verify");
+        await cluster.RunAsync(m2, "gantry service restart app_web; gantry audit verify");
         Assert.False(Directory.Exists(Path.Combine(m1.DataDirectory, "keys")));
 
         await File.WriteAllTextAsync(done, "", Ct);
@@ -164,7 +164,7 @@ public sealed class HighAvailabilityTests
         await cluster.WaitForWorkersAsync(survivor);
         await cluster.RunAsync(
             survivor,
-            "gantry node promote m1 m2; gantry cluster transfer-leader m1; gantry events verify"
+            "gantry node promote m1 m2; gantry cluster transfer-leader m1; gantry audit verify"
         );
         await cluster.WaitUntilAsync(() => CountContainers() == before.Count, "the replaced task has stopped");
         Assert.Contains(

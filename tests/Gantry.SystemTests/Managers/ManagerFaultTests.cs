@@ -100,7 +100,7 @@ public sealed class ManagerFaultTests
         Assert.Equal(Enumerable.Range(0, rounds), ran);
         Assert.Equal(3, (await last.Api.GetTasksAsync("app", all: true, Ct)).Count);
         Assert.Equal(before, await cluster.ListContainersAsync("app"));
-        await cluster.RunAsync(last, "gantry events verify");
+        await cluster.RunAsync(last, "gantry audit verify");
         TestContext.Current.SendDiagnosticMessage(
             $"{rounds} faults, {clients.History.Count} operations, {clients.Failures.Count} failed requests"
         );

@@ -41,7 +41,7 @@ public sealed class MembershipTests
         await RestartAfterEachAsync(cluster, m2, "sqlite.after-switch", "");
 
         await cluster.WaitForStatusAsync(m2, status => status.Managers is [{ Node: "m2", DatabaseBytes: null }]);
-        await cluster.RunAsync(m2, "gantry secret inspect first second; gantry health; gantry events verify");
+        await cluster.RunAsync(m2, "gantry secret inspect first second; gantry health; gantry audit verify");
         await cluster.WaitUntilAsync(() => !File.Exists(Path.Combine(m1.DataDirectory, Marker)), "m1 is a worker");
     }
 
@@ -85,7 +85,7 @@ public sealed class MembershipTests
         (await m2.Admin.RunAsync(Ct, "node", "rm", "--force", "m3")).Expect(ExitCode.Error);
         await cluster.RunAsync(
             m2,
-            "gantry node demote m1; gantry node promote m1; gantry cluster transfer-leader m1; gantry events verify"
+            "gantry node demote m1; gantry node promote m1; gantry cluster transfer-leader m1; gantry audit verify"
         );
         using var http = new HttpClient();
         Assert.Contains(
@@ -109,7 +109,7 @@ public sealed class MembershipTests
         await m3.Process.KillAsync(Ct);
         await cluster.RunAsync(
             remote,
-            "echo 1 | gantry secret create first -; gantry secret rotate-key; gantry cluster backup key > key; gantry ca rotate --detach"
+            "echo 1 | gantry secret create first -; gantry secret rotate-key; gantry backup key > key; gantry ca rotate --detach"
         );
         await cluster.WaitUntilAsync(
             async () =>
@@ -123,7 +123,7 @@ public sealed class MembershipTests
         await cluster.RunAsync(m2, "gantry cluster transfer-leader m3");
         await m1.Process.KillAsync(Ct);
 
-        const string Check = "gantry health; gantry secret inspect first; gantry events verify";
+        const string Check = "gantry health; gantry secret inspect first; gantry audit verify";
         await cluster.RunAsync(remote, $"{Check}; gantry cluster backup all.backup");
         await Task.WhenAll(m2.Process.KillAsync(Ct), m3.Process.KillAsync(Ct));
         Directory.Delete(m1.DataDirectory, recursive: true);
@@ -195,7 +195,7 @@ public sealed class MembershipTests
         await using var cluster = new ManagerCluster(lab: null, size: 2, Ct);
         await cluster.StartAsync();
         var (m1, m2) = (cluster.Nodes[0], cluster.Nodes[1]);
-        await cluster.RunAsync(m1, "gantry cluster backup key > key; gantry cluster backup two; gantry node demote m2");
+        await cluster.RunAsync(m1, "gantry backup key > key; gantry cluster backup two; gantry node demote m2");
         await cluster.WaitForStatusAsync(m1, status => status.Managers is [{ DatabaseBytes: null }]);
         await cluster.RunAsync(m1, "gantry cluster backup one; gantry node promote m2");
 

@@ -32,7 +32,7 @@ public sealed class SharedEtcdTests : IDisposable
         await clients.StopAsync();
 
         Assert.Null(LinearizabilityChecker.FindViolation(clients.History));
-        await cluster.RunAsync(m3, "gantry health; gantry events verify; gantry node demote m1 m2");
+        await cluster.RunAsync(m3, "gantry health; gantry audit verify; gantry node demote m1 m2");
 
         // The demoted manager still has access to etcd, and finds no leader there.
         await m3.Process.KillAsync(Ct);
@@ -78,7 +78,7 @@ public sealed class SharedEtcdTests : IDisposable
         var (m1, m2) = (cluster.Nodes[0], cluster.Nodes[1]);
         await cluster.RunAsync(
             m1,
-            "echo 1 | gantry secret create first -; gantry cluster backup key > key; gantry cluster backup all"
+            "echo 1 | gantry secret create first -; gantry backup key > key; gantry cluster backup all"
         );
         string[] restore = ["server", "--restore", $"{m1.Folder}/all", "--recovery-key-file", $"{m1.Folder}/key"];
 

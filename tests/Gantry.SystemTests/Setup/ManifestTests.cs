@@ -115,9 +115,9 @@ public sealed class ManifestTests
     private static async Task AssertBackupsGoToS3Async(ProvisioningLab lab)
     {
         await lab.RunAsync(Guide.ReadBlocks("provisioning.md", "S3 stores", "sh")[1]);
-        Assert.Contains("s3://backups/", await lab.RunAsync("gantry cluster backup run"), StringComparison.Ordinal);
+        Assert.Contains("s3://backups/", await lab.RunAsync("gantry backup run"), StringComparison.Ordinal);
         Assert.Contains("Scheduled backups", await lab.FailAsync("gantry s3 rm store --yes"), StringComparison.Ordinal);
-        await lab.RunAsync("gantry cluster backup configure --s3 off");
+        await lab.RunAsync("gantry backup configure --s3 off");
     }
 
     private static async Task AssertSwarmTasksReachEachOtherAsync(ProvisioningLab lab)

@@ -123,7 +123,7 @@ internal static class RefusedRows
             "build",
             "e",
             "build: {context: .}\nimage: !reset null",
-            "Service 'e' has 'build' but no 'image', and was not built: deploy with --build, or set the image to run."
+            "Service 'e' has 'build' but no 'image', and was not built: deploy from its folder with a machine that has Docker, or set the image to run."
         ),
     ];
 }

@@ -37,7 +37,7 @@ public sealed class CompletionTests
     }
 
     [Theory]
-    [InlineData("sta", "stack\nstats\n")]
+    [InlineData("stat", "stats\nstatus\n")]
     [InlineData("stack r", "redeploy\nremove\nrm\nrollback\n")]
     [InlineData("deploy --ye", "--yes\n")]
     [InlineData("completion ", "bash\nfish\npwsh\nzsh\n")]

@@ -11,7 +11,11 @@ public sealed class InterruptTests
     private const string Unknown = $"error: {Text}";
 
     [Theory]
-    [InlineData("deploy shop --yes", "PUT /v1/stacks/shop", Unknown)]
+    [InlineData(
+        "deploy shop --yes",
+        "PUT /v1/stacks/shop",
+        $"Stack shop on this machine, from compose.yaml\n{Unknown}"
+    )]
     [InlineData("service restart web", "POST /v1/services/web/restart", Unknown)]
     [InlineData(
         "service restart web db cache",

@@ -10,6 +10,8 @@ namespace Gantry.UnitTests.Cli;
 
 public sealed class ParsingTests
 {
+    private const string FirstLine = "Stack shop on this machine, from c.yaml\n";
+
     [Theory]
     [InlineData("--host HOST ps")]
     [InlineData("ps --host HOST")]
@@ -52,7 +54,7 @@ public sealed class ParsingTests
     [InlineData("ps -o xml", "error: -o xml: must be table, wide, json, yaml or name.\n")]
     [InlineData(
         "service scale web",
-        "error: Invalid argument 'web': expected SERVICE=REPLICAS.\nhint: For example: gantry service scale shop_web=3\n"
+        "error: Invalid argument 'web': expected SERVICE=REPLICAS.\nhint: For example: web=3\n"
     )]
     [InlineData("service update web", "error: No changes given.\nhint: See 'gantry service update --help'.\n")]
     [InlineData(
@@ -117,7 +119,7 @@ public sealed class ParsingTests
             "--yes"
         );
 
-        Assert.Equal((0, "shop is already up to date.\n", ""), (result.ExitCode, result.Out, result.Error));
+        Assert.Equal((0, "shop is already up to date.\n", FirstLine), (result.ExitCode, result.Out, result.Error));
     }
 
     [Theory]
@@ -132,10 +134,13 @@ public sealed class ParsingTests
 
         var result = await new CliRun(server).RunAsync([.. line.Split(' '), "-c", "c.yaml", "shop"]);
 
-        Assert.Equal((0, ""), (result.ExitCode, result.Error));
+        Assert.Equal((0, query == "" ? FirstLine : ""), (result.ExitCode, result.Error));
         Assert.Equal(
             when,
-            JsonDocument.Parse(server.Requests[0].Body).RootElement.GetProperty("resolveImage").GetString()
+            JsonDocument
+                .Parse(server.Requests.Single(request => request.Body != "").Body)
+                .RootElement.GetProperty("resolveImage")
+                .GetString()
         );
     }
 

@@ -325,7 +325,10 @@ internal sealed class ScenarioCluster : IAsyncDisposable
         if (verb is "stop" or "start")
         {
             await ChangeAsync(
-                context => StopStackOperation.Apply(context, stack, stop: verb == "stop", StackEtagPrecondition.None),
+                context =>
+                    verb == "stop"
+                        ? StopStackOperation.Stop(context, stack, [], StackEtagPrecondition.None)
+                        : StopStackOperation.Start(context, stack, [], StackEtagPrecondition.None),
                 ct
             );
             return;

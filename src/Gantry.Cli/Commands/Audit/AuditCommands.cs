@@ -15,7 +15,7 @@ internal static class AuditCommands
     public static Command Create(SharedArguments shared) =>
         new Command("audit", "Show who changed or was refused what").With(
             CreateLs(shared),
-            EventLogIntegrityCommand.Create(shared, "audit"),
+            EventLogIntegrityCommand.Create(shared),
             CreateExport(shared),
             CreateForward(shared)
         );

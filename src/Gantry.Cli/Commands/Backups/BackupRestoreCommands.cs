@@ -151,8 +151,7 @@ internal static class BackupRestoreCommands
                 volume.Backup is { } id ? $"backup {id}" : "standby copy",
                 $"{volume.DataFrom:u} ({AgeFormatter.FormatAgo(context.Time.GetUtcNow(), volume.DataFrom)})",
             ]);
-        foreach (var line in table.FormatLines())
-            printer.WriteLine(line);
+        printer.WriteTable(table);
         printer.Flush();
         foreach (var warning in plan.Warnings)
             printer.WriteWarning(warning);

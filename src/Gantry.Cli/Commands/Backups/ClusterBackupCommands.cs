@@ -8,35 +8,31 @@ using Gantry.Client.Routes;
 
 namespace Gantry.Cli.Commands.Backups;
 
-/// <summary><c>gantry cluster backup</c>, with the earlier spellings of <c>gantry backup …</c> as subcommands.</summary>
+/// <summary><c>gantry cluster backup</c></summary>
 internal static class ClusterBackupCommands
 {
     public static Command Create(SharedArguments shared)
     {
-        // Optional for the parser, which would otherwise require it before a subcommand too.
-        var file = new Argument<string?>("FILE")
+        var file = new Argument<string>("FILE")
         {
             Description = "File to write, s3://BUCKET/KEY, or - for standard output",
-            Arity = ArgumentArity.ZeroOrOne,
         };
         var endpoint = VolumeBackupCommands.CreateEndpointOption();
-        var command = new Command(
+        return new Command(
             "backup",
             "Save the stacks, secrets, users, events and keys of the cluster in an encrypted file. Volumes are not included. Restore it with 'gantry server --restore'"
         )
-            .With(file, endpoint, BackupCommands.CreateKey(shared), BackupVerifyCommand.Create(shared))
-            .With(
-                BackupCommands.CreateLs(shared),
-                BackupCommands.CreateRun(shared),
-                BackupCommands.CreateConfigure(shared)
-            )
+            .With(file, endpoint)
             .WithAction(shared, async (context, ct) =>
             {
-                var place = context.Get(file)
-                    ?? throw CliException.CreateUsageError(
-                        "No file given.",
-                        "For example: gantry cluster backup cluster.backup"
+                // These were commands, and an old script must not take a file of that name for their result.
+                var place = context.Get(file);
+                if (place is "ls" or "list" or "run" or "configure" or "key" or "verify")
+                    throw CliException.CreateUsageError(
+                        $"This command is now 'gantry backup {place}'.",
+                        $"To write a file of that name, use ./{place}."
                     );
+
                 var location = new BackupLocation(place, context.Get(endpoint), context.Environment);
                 await location.WriteAsync(
                     async to =>
@@ -51,12 +47,5 @@ internal static class ClusterBackupCommands
                 ClusterStatusCommand.WarnAboutKey(context.Printer, await ClusterStatusCommand.ReadAsync(context, ct));
                 return ExitCode.Ok;
             });
-        foreach (var subcommand in command.Subcommands)
-            subcommand.Validators.Add(result =>
-            {
-                if ((result.GetValue(file) ?? result.GetValue(endpoint)) is not null)
-                    result.AddError($"Put arguments and options after '{subcommand.Name}'.");
-            });
-        return command;
     }
 }

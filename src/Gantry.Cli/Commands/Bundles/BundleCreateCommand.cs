@@ -18,7 +18,7 @@ internal sealed class BundleCreateCommand(CommandContext context, DeployRequestB
     public static Command Create(SharedArguments shared)
     {
         var file = new Argument<string>("FILE") { Description = "The bundle to write" };
-        var files = new StackFileOptions();
+        var files = new StackFileOptions(shared.Common.Project);
         var build = new Option<bool>("--build")
         {
             Description = "First build the images of services that have `build:`, using Docker on this machine",
@@ -39,9 +39,14 @@ internal sealed class BundleCreateCommand(CommandContext context, DeployRequestB
                     stack: null,
                     prune: true,
                     strict: false,
-                    builds: context.Get(build)
+                    builds: context.Get(build) ? BuildMode.Always : BuildMode.Never
                 );
-                var gathered = await builder.GatherAndBuildAsync(ct);
+                var gathered = await builder.BuildAsync(
+                    await builder.ReadOfflineAsync(ct),
+                    skipped: [],
+                    isDryRun: false,
+                    ct
+                );
                 var stack = new OfflineComposeReader(context, files, stack: null).GetValidStack(gathered).Stack;
                 await new BundleCreateCommand(context, builder, context.Get(architecture)).RunAsync(
                     context.Get(file),

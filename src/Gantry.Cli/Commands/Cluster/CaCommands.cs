@@ -122,8 +122,7 @@ internal static class CaCommands
         var table = new TextTable(["NOT UPDATED", "STATE"]);
         foreach (var node in rotation.Missing)
             table.Add([node.Name, FormatState(node)]);
-        foreach (var line in table.FormatLines())
-            context.Printer.WriteLine(line);
+        context.Printer.WriteTable(table);
     }
 
     private static string FormatState(CaRotationPendingNode node) => node.State.ToString().ToLowerInvariant();

@@ -257,8 +257,7 @@ internal static class ClusterCommands
         var table = new TextTable(["NODE", "RANGE", "NETWORKS", "MOST", "BLOCKED"]);
         foreach (var node in cluster.Nodes)
             table.Add([node.Node, node.Range ?? "none left", $"{node.Used}", $"{node.Total}", $"{node.Blocked}"]);
-        foreach (var line in table.FormatLines())
-            printer.WriteLine(line);
+        printer.WriteTable(table);
     }
 
     private static InstanceType ParseType(string text) =>

@@ -146,8 +146,7 @@ internal static class ClusterStatusCommand
                 manager.Lag is { } lag ? $"{lag}" : "-",
                 manager.DatabaseBytes is { } bytes ? ByteSizeFormatter.Format(bytes) : "-",
             ]);
-        foreach (var line in table.FormatLines())
-            printer.WriteLine(line);
+        printer.WriteTable(table);
         foreach (var manager in status.Managers.Where(m => m.Problem is not null))
             printer.WriteWarningLine($"{manager.Node}: {manager.Problem}");
         printer.WriteLine(status.DescribeTolerance());
@@ -167,8 +166,7 @@ internal static class ClusterStatusCommand
                     : "never",
                 FormatNext(backup, now),
             ]);
-        foreach (var line in table.FormatLines())
-            printer.WriteLine(line);
+        printer.WriteTable(table);
         WarnAboutBackups(printer, status.Backups);
         if (status.BackupsWithOldKey.Count > 0)
             printer.WriteWarningLine(

@@ -26,12 +26,12 @@ internal static class ConditionsCommand
             [
                 new("OBJECT", (condition, _) => FormatSubject(condition)),
                 new("TYPE", (condition, _) => condition.Type),
-                new("STATUS", (condition, _) => $"{condition.Status}"),
+                new("STATUS", (condition, _) => $"{condition.Status}", IsWide: true),
                 new("REASON", (condition, _) => condition.Reason),
                 new("SINCE", (condition, cell) =>
                     condition.Since is { } since ? AgeFormatter.FormatAgo(cell.Now, since) : ""
                 ),
-                new("MESSAGE", (condition, cell) => cell.Truncate(condition.Message, 80)),
+                new("MESSAGE", (condition, _) => condition.Message),
                 new("FIX", (condition, _) => condition.Fix, IsWide: true),
             ],
             new Dictionary<string, FilterKeyDefinition<Condition>>
@@ -41,5 +41,8 @@ internal static class ConditionsCommand
                 ["type"] = new(condition => [condition.Type]),
                 ["stack"] = new(condition => [condition.Stack ?? ""]),
             }
-        );
+        )
+        {
+            OptionalColumns = ["REASON", "SINCE"],
+        };
 }

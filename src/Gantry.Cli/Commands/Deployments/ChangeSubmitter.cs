@@ -1,4 +1,5 @@
 using Gantry.Cli.Client;
+using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Output;
 using Gantry.Cli.Output.Progress;
 using Gantry.Client;
@@ -21,6 +22,12 @@ internal sealed class ChangeSubmitter(CommandContext context)
     /// <summary>Shows the progress, instead of the view that the options choose.</summary>
     public IProgressView? View { get; init; }
 
+    /// <summary>The project that is deployed. It remembers the stack and the warnings.</summary>
+    public ProjectTarget? Target { get; init; }
+
+    /// <inheritdoc cref="RememberedTarget.Warnings"/>
+    public IReadOnlyList<string>? KnownWarnings { get; init; }
+
     /// <summary>With <c>--dry-run</c>, only prints the plan.</summary>
     public async Task<int> RunAsync(ApiRequest<StackChangeResponse> change, CancellationToken ct)
     {
@@ -35,9 +42,20 @@ internal sealed class ChangeSubmitter(CommandContext context)
         return ExitCode.Ok;
     }
 
-    /// <summary>Sends a deploy and follows its deployment.</summary>
-    public async Task<int> DeployAsync(ApiRequest<StackChangeResponse> deploy, CancellationToken ct) =>
-        await FollowAsync(await SendAsync(deploy, ct), isDeploy: true, ct);
+    /// <summary>Sends a deploy, follows its deployment, and prints the URLs of the stack.</summary>
+    public async Task<int> DeployAsync(ApiRequest<StackChangeResponse> deploy, CancellationToken ct)
+    {
+        var response = await SendAsync(deploy, ct);
+        Target?.Remember(RepeatedWarnings.ListHashes(response.GetWarningGroups()));
+        var code = await FollowAsync(response, isDeploy: true, ct);
+        var isSilent =
+            context.IsQuiet
+            || context.IsGiven(context.Common.Output)
+            || context.Get(context.Common.Progress) is "json" or "none";
+        if (code == ExitCode.Ok && !isSilent && !context.Get(context.Common.Detach))
+            await PrintUrlsAsync(response.Plan.Stack, ct);
+        return code;
+    }
 
     /// <exception cref="CliException">An option that is otherwise used only after the change is invalid.</exception>
     public void CheckOptions()
@@ -62,7 +80,7 @@ internal sealed class ChangeSubmitter(CommandContext context)
         var isSilent = context.IsQuiet || context.IsGiven(context.Common.Output);
         if (context.IsGiven(context.Common.Output))
             StackChangePlanFormatter.PrintAs(context, response);
-        PrintWarnings(response.GetWarningGroups());
+        PrintNewWarnings(response.GetWarningGroups());
         if (response.DeploymentId is not { } id)
         {
             // For other changes a warning describes the existing state, for example that the stack is stopped.
@@ -129,6 +147,37 @@ internal sealed class ChangeSubmitter(CommandContext context)
     /// <summary>Prints one screen of warnings, or all with <c>--verbose</c>.</summary>
     public void PrintWarnings(IReadOnlyList<WarningGroup> groups) =>
         WarningSummary.Format(groups, context.Get(context.Common.Verbose)).ForEach(context.Printer.WriteWarning);
+
+    private void PrintNewWarnings(IReadOnlyList<WarningGroup> groups)
+    {
+        var known = context.Get(context.Common.Verbose) ? null : KnownWarnings;
+        var fresh = RepeatedWarnings.Remove(groups, known ?? []);
+        PrintWarnings(fresh);
+        if (
+            groups.Sum(group => group.Messages.Count) - fresh.Sum(group => group.Messages.Count) is > 0 and var repeated
+            && !context.IsQuiet
+        )
+            context.Printer.WriteNote(
+                $"{repeated} {(repeated == 1 ? "warning is" : "warnings are")} as before. To see all: gantry plan"
+            );
+    }
+
+    private async Task PrintUrlsAsync(string stack, CancellationToken ct)
+    {
+        try
+        {
+            var status = await context.Api.CallAsync(StackApi.GetStatus.WithQuery("stack", stack), ct);
+            foreach (var service in status.Stacks.SelectMany(found => found.Services))
+            {
+                foreach (var address in ServiceAddressFormatter.List(service, context.Api))
+                    context.Printer.WriteLine(TerminalTextSanitizer.Sanitize($"{service.Name}: {address}"));
+            }
+        }
+        catch (CliException)
+        {
+            // The deploy has succeeded all the same.
+        }
+    }
 
     // Known only after a container was created, so the response to the change could not include them.
     private void PrintWarnings(Deployment? last)

@@ -5,11 +5,10 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Events;
 
-/// <summary><c>gantry events verify</c> and <c>audit verify</c>: exits with 1 if somebody changed, removed or added events.</summary>
+/// <summary><c>gantry audit verify</c>: exits with 1 if somebody changed, removed or added events.</summary>
 internal static class EventLogIntegrityCommand
 {
-    /// <param name="log"><c>events</c>, or <c>audit</c> to check the archived part of the audit log too.</param>
-    public static Command Create(SharedArguments shared, string log = "events") =>
+    public static Command Create(SharedArguments shared) =>
         new Command(
             "verify",
             "Check that nobody has tampered with the events in the server's database. Exits with 1 if somebody has"
@@ -18,11 +17,11 @@ internal static class EventLogIntegrityCommand
             .WithAction(shared, async (context, ct) =>
             {
                 var format = context.GetDocumentFormat();
-                var found = await context.Api.CallAsync(log == "audit" ? AuditApi.Verify : EventApi.Verify, ct);
+                var found = await context.Api.CallAsync(AuditApi.Verify, ct);
                 context.PrintDocument(
                     format,
                     found,
-                    log,
+                    "audit",
                     static () => ApiJsonContext.Default.EventIntegrityReport,
                     f => Print(context, f)
                 );

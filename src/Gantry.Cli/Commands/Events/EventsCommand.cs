@@ -38,7 +38,7 @@ internal static class EventsCommand
         };
         var follow = new Option<bool>("--follow", "-f") { Description = "Keep running and show new events" };
         return new Command("events", "Show cluster events") { Aliases = { "event" } }
-            .With(since, until, stack, limit, follow, EventLogIntegrityCommand.Create(shared))
+            .With(since, until, stack, limit, follow)
             .WithListOptions(shared, canWatch: true, filter: shared.Common.LongFilter)
             .WithAction(shared, (context, ct) =>
             {

@@ -14,20 +14,17 @@ internal static class CertificateCommands
         new Command("certificate", "Manage the TLS certificates of the ingress").With(
             CreateStore(shared, isNew: true),
             CreateStore(shared, isNew: false),
-            CreateLs(shared, "ls"),
+            CreateLs(shared),
             CreateInspect(shared),
             CreateRm(shared),
             DnsProviderCommands.Create(shared)
         );
 
-    /// <param name="name">The same list is also <c>gantry ingress certs</c>.</param>
-    public static Command CreateLs(SharedArguments shared, string name)
-    {
-        const string Description = "List certificates with their expiry dates and problems";
-        return (name == "ls" ? SharedArguments.CreateListCommand(Description) : new Command(name, Description))
+    private static Command CreateLs(SharedArguments shared) =>
+        SharedArguments
+            .CreateListCommand("List certificates with their expiry dates and problems")
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, (context, ct) => context.ListAsync(IngressApi.ListCertificates, DefineTable, ct));
-    }
 
     private static Command CreateStore(SharedArguments shared, bool isNew)
     {

@@ -17,7 +17,6 @@ internal static class IngressCommands
             IngressRouteCommands.CreateCreate(shared),
             IngressRouteCommands.CreateUpdate(shared),
             IngressRouteCommands.CreateRm(shared),
-            CertificateCommands.CreateLs(shared, "certs"),
             CreatePause(
                 shared,
                 "pause",

@@ -29,8 +29,7 @@ internal static class CronCommands
                 "resume",
                 JobApi.Resume,
                 "Resume the suspended schedules of one or more jobs. Runs that were missed in the meantime are skipped"
-            ),
-            JobCommands.CreateHistory(shared)
+            )
         );
 
     private static Command CreateLs(SharedArguments shared)

@@ -1,5 +1,6 @@
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Deployments;
+using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Commands.Stacks;
 using Gantry.Cli.Output;
 using Gantry.Cli.Output.Progress;
@@ -15,20 +16,13 @@ using Gantry.Model.Tasks;
 namespace Gantry.Cli.Commands.Jobs;
 
 /// <summary>Starts a command in a service of the local compose files, after the dependencies that are not deployed yet.</summary>
-internal sealed class FileCommandSubmitter(CommandContext context, StackFileOptions files, string name, bool builds)
+internal sealed class FileCommandSubmitter(
+    CommandContext context,
+    StackFileOptions files,
+    string name,
+    BuildMode builds
+)
 {
-    private readonly DeployRequestBuilder _builder = new(
-        context,
-        files,
-        stack: null,
-        prune: true,
-        strict: false,
-        builds: builds
-    )
-    {
-        Selection = new([name], context.Get(files.NoDependencies)),
-    };
-
     /// <param name="isRequired">Whether the user has asked for the files with an option.</param>
     /// <returns>Null if the name stands for a deployed service.</returns>
     public async Task<Project?> FindProjectAsync(bool isRequired, CancellationToken ct)
@@ -39,7 +33,14 @@ internal sealed class FileCommandSubmitter(CommandContext context, StackFileOpti
         );
         if (!isRequired && isFullName)
             return null;
-        if (await GatherAsync(isRequired, ct) is not { } gathered)
+
+        var target = await new ProjectLocator(context, isChange: true).FindAsync(stack: null, ct);
+        var builder = new DeployRequestBuilder(context, files, stack: null, prune: true, strict: false, builds: builds)
+        {
+            Target = target,
+            Selection = new([name], context.Get(files.NoDependencies)),
+        };
+        if (await GatherAsync(builder, isRequired, ct) is not { } gathered)
             return null;
         if (gathered.Reading is ComposeReadResult.ValidationFailure failure)
             return !isRequired && failure.Problems.Any(problem => problem.Code == ServiceSelection.UnknownNameCode)
@@ -48,14 +49,27 @@ internal sealed class FileCommandSubmitter(CommandContext context, StackFileOpti
 
         var stack = ((ComposeReadResult.ValidStack)gathered.Reading).Stack;
         var byStack = deployed.ToLookup(item => item.Stack, item => item.Name);
-        if (!context.IsGiven(files.ProjectName) && !byStack.Contains(stack.Name))
+        if (!context.IsGiven(files.ProjectName) && target?.Remembered is null && !byStack.Contains(stack.Name))
             ThrowIfDeployedElsewhere(stack, gathered.Bundle, byStack);
-        return new Project(gathered, stack, stack.Services.Single(spec => spec.Name == name), [.. byStack[stack.Name]]);
+        return new Project(
+            builder,
+            gathered,
+            stack,
+            stack.Services.Single(spec => spec.Name == name),
+            [.. byStack[stack.Name]]
+        );
     }
 
     public async Task<JobRun> SubmitAsync(Project project, OneOffCommandRequest command, CancellationToken ct)
     {
-        var (stack, request) = await _builder.CompleteAsync(project.Gathered, isDryRun: false, ct);
+        var builder = project.Builder;
+        var gathered = await builder.BuildAsync(
+            project.Gathered,
+            skipped: [.. project.Deployed.Except([name])],
+            isDryRun: false,
+            ct
+        );
+        var (stack, request) = await builder.CompleteAsync(gathered, isDryRun: false, ct);
         var missing = project
             .Stack.Services.Where(spec => !PreDeployJob.Matches(spec))
             .Select(spec => spec.Name)
@@ -64,7 +78,12 @@ internal sealed class FileCommandSubmitter(CommandContext context, StackFileOpti
         if (missing.Count > 0 && !context.Get(files.NoDependencies))
         {
             context.Printer.WriteNote($"Deploying what {name} depends on: {string.Join(", ", missing)}");
-            var deploy = await SendAsync(stack, Select(request, new([name], Except: [name, .. project.Deployed])), ct);
+            var deploy = await SendAsync(
+                builder,
+                stack,
+                Select(request, new([name], Except: [name, .. project.Deployed])),
+                ct
+            );
             if (deploy.DeploymentId is { } id)
                 await new ChangeSubmitter(context) { View = new SilentProgress() }.FollowAsync(id, stack, ct);
             foreach (var job in OneTimeJobs.FindAwaited([project.Service]).Intersect(missing))
@@ -72,7 +91,15 @@ internal sealed class FileCommandSubmitter(CommandContext context, StackFileOpti
         }
 
         return (
-            await SendAsync(stack, Select(request, new([name], NoDependencies: true)) with { Run = command }, ct)
+            await SendAsync(
+                builder,
+                stack,
+                Select(request, new([name], NoDependencies: true)) with
+                {
+                    Run = command,
+                },
+                ct
+            )
         ).Run!;
     }
 
@@ -83,11 +110,15 @@ internal sealed class FileCommandSubmitter(CommandContext context, StackFileOpti
         };
 
     /// <returns>Null if there is no project here.</returns>
-    private async Task<GatheredComposeBundle?> GatherAsync(bool isRequired, CancellationToken ct)
+    private async Task<GatheredComposeBundle?> GatherAsync(
+        DeployRequestBuilder builder,
+        bool isRequired,
+        CancellationToken ct
+    )
     {
         try
         {
-            return await _builder.GatherAndBuildAsync(ct);
+            return await builder.ReadAsync(ct);
         }
         catch (CliException ex)
             when (!isRequired
@@ -117,14 +148,19 @@ internal sealed class FileCommandSubmitter(CommandContext context, StackFileOpti
             );
     }
 
-    private async Task<StackChangeResponse> SendAsync(string stack, DeployRequest request, CancellationToken ct)
+    private async Task<StackChangeResponse> SendAsync(
+        DeployRequestBuilder builder,
+        string stack,
+        DeployRequest request,
+        CancellationToken ct
+    )
     {
         var call = context.WithAnswers(StackApi.Deploy.Bind(stack, request));
         if (request.Sources is not null)
             await ChunkUploader.RunAsync(
                 context,
                 (await context.Api.CallAsync(call.AsDryRun(), ct)).Plan,
-                _builder.ReadChunk,
+                builder.ReadChunk,
                 ct
             );
         var response = await context.Api.CallAsync(call.WithHeader("Prefer", "return=minimal"), ct);
@@ -153,6 +189,7 @@ internal sealed class FileCommandSubmitter(CommandContext context, StackFileOpti
     /// <param name="Stack">The service and its dependencies.</param>
     /// <param name="Deployed">The names of the services that the stack has in the cluster.</param>
     internal sealed record Project(
+        DeployRequestBuilder Builder,
         GatheredComposeBundle Gathered,
         StackSpec Stack,
         ServiceSpec Service,

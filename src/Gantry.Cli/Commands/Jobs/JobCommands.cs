@@ -40,7 +40,7 @@ internal static class JobCommands
             });
     }
 
-    public static Command CreateHistory(SharedArguments shared)
+    private static Command CreateHistory(SharedArguments shared)
     {
         var service = shared.CreateServiceArgument();
         return new Command("history", "List the runs of a job")

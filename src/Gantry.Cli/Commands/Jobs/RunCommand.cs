@@ -13,16 +13,20 @@ internal static class RunCommand
 {
     public static Command Create(SharedArguments shared)
     {
-        var (service, options, files) = (shared.CreateServiceArgument(), new RunOptions(), new StackFileOptions());
-        var build = new Option<bool>("--build")
-        {
-            Description = "First build the images of services that have `build:`, using Docker on this machine",
-        };
+        var (service, options, files) = (
+            shared.CreateServiceArgument(),
+            new RunOptions(),
+            new StackFileOptions(shared.Common.Project)
+        );
+        var build = new BuildOptions();
         var command = new Command(
             "run",
-            "Run a command in a new container of a service, and exit with the exit code of the command. SERVICE is taken from the compose file, and STACK_SERVICE as it is deployed. STACK_SERVICE.N mounts the volumes of replica N"
+            "Run a command in a new container. Exits with the exit code of the command. SERVICE is taken from the compose file, and STACK_SERVICE as it is deployed. STACK_SERVICE.N mounts the volumes of replica N"
         );
-        List<Option> fileOptions = [.. files.AddToDeploy(command).With(build).With(shared.Common.FileAnswers).Options];
+        List<Option> fileOptions =
+        [
+            .. files.AddToDeploy(command).With(build.All).With(shared.Common.FileAnswers).Options,
+        ];
         return command
             .With(service)
             .With(options.All)
@@ -31,7 +35,7 @@ internal static class RunCommand
             {
                 var (name, request) = (context.Get(service), options.CreateRequest(context));
                 await options.CheckInputAsync(context, ct);
-                var fromFile = new FileCommandSubmitter(context, files, name, context.Get(build));
+                var fromFile = new FileCommandSubmitter(context, files, name, build.GetMode(context));
                 var project = await fromFile.FindProjectAsync(isRequired: fileOptions.Exists(context.IsGiven), ct);
                 var run = await (
                     project is null

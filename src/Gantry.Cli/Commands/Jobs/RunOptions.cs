@@ -18,10 +18,13 @@ internal sealed class RunOptions
 
     private readonly Option<bool> _interactive = new("--interactive", "-i")
     {
-        Description = "Pass standard input to the command",
+        Description = "Pass standard input to the command (default: if it is a terminal)",
     };
 
-    private readonly Option<bool> _tty = new("--tty", "-t") { Description = "Allocate a terminal" };
+    private readonly Option<bool> _tty = new("--tty", "-t")
+    {
+        Description = "Allocate a terminal (default: if input and output are one)",
+    };
 
     private readonly Option<bool> _noTty = new("--no-tty", "-T")
     {
@@ -76,7 +79,11 @@ internal sealed class RunOptions
                 "Remove -t."
             );
 
-        return new(context.Get(_words), IsOpen: context.Get(_interactive), AwaitsClient: !context.Get(Detach))
+        return new(
+            context.Get(_words),
+            IsOpen: context.IsGiven(_interactive) ? context.Get(_interactive) : HasTerminal(context),
+            AwaitsClient: !context.Get(Detach)
+        )
         {
             Tty = HasTerminal(context),
             Entrypoint = ParseEntrypoint(context),
@@ -100,7 +107,9 @@ internal sealed class RunOptions
             );
     }
 
-    private bool HasTerminal(CommandContext context) => context.Get(_tty) && !context.Get(_noTty);
+    private bool HasTerminal(CommandContext context) =>
+        !context.Get(_noTty)
+        && (context.IsGiven(_tty) ? context.Get(_tty) : context.IsInteractive && !context.Get(Detach));
 
     private IReadOnlyList<string>? ParseEntrypoint(CommandContext context) =>
         context.Get(_entrypoint) is { } text

@@ -154,7 +154,13 @@ internal sealed class ManifestPlanner(CommandContext context, InfrastructureMani
         if (owner is not null && owner != manifest.Name)
             throw new CliException(ExitCode.Conflict, $"It belongs to manifest {owner}.", "Choose another name.");
 
-        var builder = new DeployRequestBuilder(context, new StackFileOptions(), entry.Name, prune: true, strict: false)
+        var builder = new DeployRequestBuilder(
+            context,
+            new StackFileOptions(context.Common.Project),
+            entry.Name,
+            prune: true,
+            strict: false
+        )
         {
             Labels = new Dictionary<string, string> { [OwnerLabel] = manifest.Name },
             Files = new ComposeFileOptions(

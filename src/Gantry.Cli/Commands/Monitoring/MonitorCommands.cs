@@ -75,7 +75,7 @@ internal static class MonitorCommands
 
         var builder = new DeployRequestBuilder(
             context,
-            new StackFileOptions(),
+            new StackFileOptions(context.Common.Project),
             MonitorStatus.Stack,
             prune: true,
             strict: false
@@ -153,7 +153,6 @@ internal static class MonitorCommands
         var table = new TextTable(["PART", "STATE", "DETAIL"]);
         foreach (var part in status.Parts)
             table.Add([part.Name, part.IsWorking ? "working" : "not working", part.Detail]);
-        foreach (var line in table.FormatLines())
-            context.Printer.WriteLine(line);
+        context.Printer.WriteTable(table);
     }
 }

@@ -112,7 +112,7 @@ internal static class NetworkStatusCommands
         if (status.Nodes.All(n => n.Peers.Count == 0))
             context.Printer.WriteLine("No node is connected to other nodes.");
         else
-            table.FormatLines().ToList().ForEach(context.Printer.WriteLine);
+            context.Printer.WriteTable(table);
         foreach (var finding in status.Findings.Where(f => f.Service is null))
             context.Printer.WriteWarning(finding.Text);
     }

@@ -45,7 +45,10 @@ internal static class NodeTableDefinition
                 ["state"] = new(node => [FormatState(node.State)]),
                 ["label"] = new(node => LabelFormatter.GetFilterValues(node.Labels)),
             }
-        );
+        )
+        {
+            OptionalColumns = ["ENGINE", "MEMORY", "CPU"],
+        };
 
     // As docker writes it, and like the next column.
     public static string FormatStatus(NodeItem node)

@@ -81,23 +81,35 @@ internal static class ServiceCommands
             .With(shared.Common.Accept)
             .WithChangeOptions(shared)
             .WithAction(shared, (context, ct) =>
-            {
-                // Parse all before the first change. If a service is given twice, the last value counts.
-                var replicas = new Dictionary<string, int>(StringComparer.Ordinal);
-                foreach (var (service, count) in context.Get(targets).Select(ParseScale))
-                    replicas[service] = count;
-                return PerObjectCommandRunner.RunAsync(
-                    context,
-                    [.. replicas.Keys],
-                    service =>
-                        new ChangeSubmitter(context).RunAsync(
-                            ServiceApi.Scale.Bind(service, new ScaleRequest(replicas[service])),
-                            ct
-                        ),
-                    ct
-                );
-            });
+                ScaleAsync(context, ParseReplicas(context.Get(targets)), service => service, ct)
+            );
     }
+
+    /// <summary>Parses <c>SERVICE=REPLICAS</c>. If a service is given twice, the last value counts.</summary>
+    public static Dictionary<string, int> ParseReplicas(IEnumerable<string> texts)
+    {
+        var replicas = new Dictionary<string, int>(StringComparer.Ordinal);
+        foreach (var (service, count) in texts.Select(ParseScale))
+            replicas[service] = count;
+        return replicas;
+    }
+
+    public static Task<int> ScaleAsync(
+        CommandContext context,
+        Dictionary<string, int> replicas,
+        Func<string, string> getFullName,
+        CancellationToken ct
+    ) =>
+        PerObjectCommandRunner.RunAsync(
+            context,
+            [.. replicas.Keys],
+            service =>
+                new ChangeSubmitter(context).RunAsync(
+                    ServiceApi.Scale.Bind(getFullName(service), new ScaleRequest(replicas[service])),
+                    ct
+                ),
+            ct
+        );
 
     private static (string Service, int Replicas) ParseScale(string text)
     {
@@ -106,7 +118,7 @@ internal static class ServiceCommands
             ? (text[..equals], replicas)
             : throw CliException.CreateUsageError(
                 $"Invalid argument '{text}': expected SERVICE=REPLICAS.",
-                "For example: gantry service scale shop_web=3"
+                "For example: web=3"
             );
     }
 

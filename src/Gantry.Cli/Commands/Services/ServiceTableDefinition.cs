@@ -34,7 +34,10 @@ internal static class ServiceTableDefinition
                 ["image"] = new(service => [service.Image, ImageReferenceParser.GetRepository(service.Image)]),
                 ["label"] = new(service => LabelFormatter.GetFilterValues(service.Spec.Labels)),
             }
-        );
+        )
+        {
+            OptionalColumns = ["ID", "MODE"],
+        };
 
     private static string FormatReplicas(ServiceItem service) =>
         $"{service.InService}/{service.Wanted}"

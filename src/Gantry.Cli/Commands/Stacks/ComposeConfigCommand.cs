@@ -14,7 +14,7 @@ internal static class ComposeConfigCommand
             shared.CreateStackArgument(),
             "Stack name (default: `name:` in the compose file, or the directory name)"
         );
-        var files = new StackFileOptions();
+        var files = new StackFileOptions(shared.Common.Project);
         var options = new ComposeConfigOptions();
         var deployed = new Option<bool>("--deployed")
         {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Deployments;
+using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Commands.Sources;
 using Gantry.Cli.Commands.Volumes;
 using Gantry.Cli.Output;
@@ -14,22 +15,22 @@ namespace Gantry.Cli.Commands.Stacks;
 /// <summary><c>gantry deploy</c>, and <c>gantry stack deploy</c> with docker's flags.</summary>
 internal static class DeployCommand
 {
-    public static Command Create(SharedArguments shared) => Create(shared, "deploy", isDocker: false);
+    public static Command Create(SharedArguments shared) => Create(shared, isDocker: false);
 
     public static Command CreateAsStackDeploy(SharedArguments shared)
     {
-        var command = Create(shared, "deploy", isDocker: true);
+        var command = Create(shared, isDocker: true);
         command.Aliases.Add("up");
         return command;
     }
 
-    private static Command Create(SharedArguments shared, string name, bool isDocker)
+    private static Command Create(SharedArguments shared, bool isDocker)
     {
         var stack = SharedArguments.ToOptional(
             shared.CreateStackArgument(),
-            "Stack name (default: `name:` in the compose file, or the directory name)"
+            "Stack name (default: the one that this project was deployed as, `name:` in the compose file, or the directory name)"
         );
-        var files = new StackFileOptions();
+        var files = new StackFileOptions(shared.Common.Project);
         var prune = new Option<bool>("--prune")
         {
             Description =
@@ -38,11 +39,7 @@ internal static class DeployCommand
         };
         var strict = new Option<bool>("--strict") { Description = "Treat warnings as errors" };
         var resolve = ResolveImageOption.Create();
-        var build = new Option<bool>("--build")
-        {
-            Description =
-                "Before the deploy, build the images of services that have `build:`, using Docker on this machine",
-        };
+        var build = new BuildOptions();
         var message = new Option<string?>("--message", "-m")
         {
             Description = "Description of this deployment, shown in 'gantry deployment ls'",
@@ -51,10 +48,11 @@ internal static class DeployCommand
         var labels = LabelOption.CreateReplacing("stack");
         var planOnly = new Option<bool>("--plan") { Description = "Show the plan without deploying, like gantry plan" };
         var allowEmpty = AllowEmptyVolumesOption.Create();
-        var command = new Command(name, "Deploy a stack from compose files and wait until it is running");
+        var command = new Command("deploy", "Deploy a stack under any name, or from git, and wait until it runs");
         files
             .AddToDeploy(command)
             .With(shared.Common.FileAnswers)
+            .With(build.All)
             .With(
                 stack,
                 files.Services,
@@ -62,7 +60,6 @@ internal static class DeployCommand
                 prune,
                 strict,
                 resolve,
-                build,
                 message,
                 labels,
                 planOnly,
@@ -82,12 +79,13 @@ internal static class DeployCommand
             command.Add(withAuth);
         }
 
-        return command.WithAction(shared, (context, ct) =>
+        return command.WithAction(shared, async (context, ct) =>
         {
-            git.CheckCombination(context, [resolve, build, message, labels, allowEmpty, .. files.LocalOnly]);
+            git.CheckCombination(context, [resolve, .. build.All, message, labels, allowEmpty, .. files.LocalOnly]);
             if (context.Get(git.Url) is { } url)
-                return DeployFromGitAsync(context, url, ct);
+                return await DeployFromGitAsync(context, url, ct);
 
+            new ChangeSubmitter(context).CheckOptions();
             var request = new DeployRequestBuilder(
                 context,
                 files,
@@ -96,16 +94,17 @@ internal static class DeployCommand
                 context.Get(strict),
                 ResolveImageOption.Parse(context.Get(resolve)),
                 context.Get(message),
-                context.Get(build)
+                build.GetMode(context)
             )
             {
+                Target = await new ProjectLocator(context, isChange: true).FindAsync(context.Get(stack), ct),
                 Labels = LabelOption.Parse(context.GetAll(labels)),
                 AllowsEmptyVolumes = context.Get(allowEmpty),
                 ChecksName = !isDocker,
             };
             return context.Get(planOnly) || context.IsDryRun
-                ? PlanCommand.RunAsync(context, request, detailedExitCode: false, ct)
-                : RunAsync(context, request, ct);
+                ? await PlanCommand.RunAsync(context, request, detailedExitCode: false, ct)
+                : await RunAsync(context, request, ct);
         });
 
         async Task<int> DeployFromGitAsync(CommandContext context, string url, CancellationToken ct)
@@ -149,7 +148,7 @@ internal static class DeployCommand
                 return ExitCode.Ok;
             }
 
-            if (!await ConfirmAsync(context, preview, ct))
+            if (!await ConfirmAsync(context, preview, knownWarnings: null, ct))
                 return ExitCode.Error;
             deploy = deploy.ExpectUnchanged(preview.Plan.FromTag);
         }
@@ -165,7 +164,17 @@ internal static class DeployCommand
     {
         new ChangeSubmitter(context).CheckOptions();
         var (stack, request) = await requestBuilder.GatherAsync(isDryRun: false, ct);
-        return await SubmitAsync(context, stack, request, requestBuilder.ReadChunk, ct);
+        var submitter = new ChangeSubmitter(context)
+        {
+            Target = requestBuilder.Target,
+            KnownWarnings = requestBuilder.Target?.Remembered?.Warnings,
+        };
+        var code = await SubmitAsync(context, stack, request, requestBuilder.ReadChunk, ct, submitter);
+        if (code == ExitCode.Ok && request.Bundle.BuiltImages.Count > 0)
+            new ProjectMemoryFile(context.Environment).ForgetBuilds(
+                request.Bundle.BuiltImages.Keys.Select(service => request.BuildInputs?.GetValueOrDefault(service))
+            );
+        return code;
     }
 
     /// <summary>Asks for confirmation if needed, sends the deploy, and follows it.</summary>
@@ -176,7 +185,8 @@ internal static class DeployCommand
         string stack,
         DeployRequest request,
         Func<string, byte[]> readChunk,
-        CancellationToken ct
+        CancellationToken ct,
+        ChangeSubmitter? submitter = null
     )
     {
         var deploy = StackApi.Deploy.Bind(stack, request);
@@ -186,18 +196,14 @@ internal static class DeployCommand
             preview = await PreviewAsync();
 
             // Without a terminal, the server refuses the deploy and lists the copies.
-            if (
-                context.Environment.InIsTerminal
-                && context.Printer.IsTerminal
-                && preview.Plan.Volumes.Any(v => v.Candidates.Count > 0)
-            )
+            if (context.IsInteractive && preview.Plan.Volumes.Any(v => v.Candidates.Count > 0))
             {
                 if (!await VolumeHomeCommands.ChooseCopiesAsync(context, preview, ct))
                     return ExitCode.Error;
                 preview = await PreviewAsync();
             }
 
-            if (!await ConfirmAsync(context, preview, ct))
+            if (!await ConfirmAsync(context, preview, submitter?.KnownWarnings, ct))
                 return ExitCode.Error;
 
             // Apply exactly the plan that was confirmed: another deploy in between causes a conflict.
@@ -206,7 +212,7 @@ internal static class DeployCommand
 
         if (request.Sources is not null)
             await ChunkUploader.RunAsync(context, (preview ?? await PreviewAsync()).Plan, readChunk, ct);
-        return await new ChangeSubmitter(context).DeployAsync(deploy, ct);
+        return await (submitter ?? new ChangeSubmitter(context)).DeployAsync(deploy, ct);
 
         Task<StackChangeResponse> PreviewAsync() =>
             FileConflictPrompt.CallAsync(
@@ -217,9 +223,13 @@ internal static class DeployCommand
             );
     }
 
-    private static async Task<bool> ConfirmAsync(
+    /// <summary>Asks if the deploy removes a service, a volume, a route or a port, or replaces containers with a new warning.</summary>
+    /// <param name="knownWarnings">See <see cref="RememberedTarget.Warnings"/>.</param>
+    /// <exception cref="CliException">It is refused for a danger, or there is no terminal to ask on.</exception>
+    public static async Task<bool> ConfirmAsync(
         CommandContext context,
         StackChangeResponse preview,
+        IReadOnlyList<string>? knownWarnings,
         CancellationToken ct
     )
     {
@@ -228,23 +238,28 @@ internal static class DeployCommand
 
         var plan = preview.Plan;
         var removed = plan
-            .Services.Where(s => s.Kind == PlannedChangeType.Remove)
+            .Services.Where(s => s.Kind == PlannedChangeType.Remove && !context.Get(context.Common.RemoveOrphans))
             .Select(s => s.Service)
             .Concat(plan.Volumes.Where(v => v.Kind == PlannedChangeType.Remove).Select(v => v.Name))
+            .Concat(plan.RemovedEndpoints ?? [])
             .ToList();
-        var isInteractive = context.Environment.InIsTerminal && context.Printer.IsTerminal;
-        if (!isInteractive)
+        var question = $"Deploy {plan.Stack}?";
+        if (removed is [])
         {
-            return removed.Count == 0
-                ? true
-                : throw CliException.CreateUsageError(
-                    $"This deploy removes {string.Join(", ", removed)}. Cannot ask for confirmation without a terminal.",
-                    "Confirm with --yes, or keep the services with --prune=false."
-                );
+            var replaces = plan.Services.Any(s => s.Kind == PlannedChangeType.Replace);
+            var hasNewWarning = RepeatedWarnings.Remove(preview.GetWarningGroups(), knownWarnings ?? []) is [_, ..];
+            var asks = context.IsInteractive && replaces && hasNewWarning;
+            return !asks || await ConfirmationPrompt.ConfirmAsync(context, preview, question, ct);
         }
 
-        var replaces = plan.Services.Any(s => s.Kind == PlannedChangeType.Replace);
-        return (removed.Count == 0 && !replaces)
-            || await ConfirmationPrompt.ConfirmAsync(context, preview, $"Deploy {plan.Stack}?", ct);
+        var summary = $"This deploy removes {string.Join(", ", removed)}.";
+        if (context.IsInteractive)
+            return await ConfirmationPrompt.ConfirmAsync(context, preview, $"{summary} {question}", ct);
+        throw CliException.CreateUsageError(
+            $"{summary} Cannot ask for confirmation without a terminal.",
+            plan.Services.Any(s => s.Kind == PlannedChangeType.Remove)
+                ? "Confirm with --yes, or keep the services with --prune=false."
+                : "Confirm with --yes."
+        );
     }
 }

@@ -1,10 +1,13 @@
 using Gantry.Cli.Client;
+using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Compose;
 using Gantry.Compose.Projects;
 using Gantry.Compose.Values;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
+using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Cli.Commands.Stacks;
@@ -18,10 +21,13 @@ internal sealed class DeployRequestBuilder(
     bool strict,
     ImageTagResolutionMode resolveImage = ImageTagResolutionMode.Changed,
     string? message = null,
-    bool builds = false
+    BuildMode builds = BuildMode.IfChanged
 )
 {
     private ProjectSourceScanner? _scanner;
+    private DeployInputs? _inputs;
+    private BuildResults _built = BuildResults.None;
+    private bool? _overrideAnswer;
 
     private LocalImageUploader Images => field ??= new(context.Api, context.Environment);
 
@@ -33,6 +39,9 @@ internal sealed class DeployRequestBuilder(
 
     /// <summary>Whether to apply <see cref="StackNameCheck"/> to the name that was given as an argument.</summary>
     public bool ChecksName { get; init; }
+
+    /// <summary>The stack and cluster that the project is deployed to; null if the caller has chosen them by itself.</summary>
+    public ProjectTarget? Target { get; init; }
 
     /// <summary>Read instead of the files that the options name.</summary>
     public ComposeFileOptions? Files { get; init; }
@@ -46,7 +55,7 @@ internal sealed class DeployRequestBuilder(
             context.GetAll(options.Files),
             context.GetAll(options.EnvFiles),
             context.GetAll(options.Profiles),
-            stack ?? context.Get(options.ProjectName),
+            Target?.Stack ?? stack ?? context.Get(options.ProjectName),
             context.Get(options.ProjectDirectory),
             context.Get(options.AllowOutside)
         )
@@ -54,11 +63,23 @@ internal sealed class DeployRequestBuilder(
             Selection = Selection ?? options.GetSelection(context),
         };
 
-    /// <param name="isDryRun">If true, images are not sent to the cluster.</param>
-    public async Task<(string Stack, DeployRequest Request)> GatherAsync(bool isDryRun, CancellationToken ct) =>
-        await CompleteAsync(await GatherAndBuildAsync(ct), isDryRun, ct);
+    /// <param name="isDryRun">If true, images are not sent to the cluster, and built only on request.</param>
+    public async Task<(string Stack, DeployRequest Request)> GatherAsync(bool isDryRun, CancellationToken ct)
+    {
+        var gathered = await ReadAsync(ct);
+        if (!isDryRun)
+            (
+                Target
+                ?? (
+                    Files is null && gathered.StackName is { } name
+                        ? new ProjectTarget(context, name, Project: null)
+                        : null
+                )
+            )?.Announce(gathered.Bundle.ComposeFiles.Select(file => file.Path));
+        return await CompleteAsync(await BuildAsync(gathered, skipped: [], isDryRun, ct), isDryRun, ct);
+    }
 
-    /// <summary>Turns the result of <see cref="GatherAndBuildAsync"/> into a request.</summary>
+    /// <summary>Turns the result of <see cref="BuildAsync"/> into a request.</summary>
     public async Task<(string Stack, DeployRequest Request)> CompleteAsync(
         GatheredComposeBundle gathered,
         bool isDryRun,
@@ -69,7 +90,11 @@ internal sealed class DeployRequestBuilder(
         {
             var desired = read.Stack.Services.Where(s =>
                 gathered.Bundle.BuiltImages.ContainsKey(s.Name)
-                || (resolveImage == ImageTagResolutionMode.Changed && LocalImageUploader.MayBeLocal(s))
+                || (
+                    resolveImage == ImageTagResolutionMode.Changed
+                    && LocalImageUploader.MayBeLocal(s)
+                    && !KeepsBuiltImage(s)
+                )
             );
             gathered = gathered with { Bundle = await Images.AddToAsync(gathered.Bundle, [.. desired], isDryRun, ct) };
         }
@@ -87,6 +112,8 @@ internal sealed class DeployRequestBuilder(
                 AllowEmptyVolumes = AllowsEmptyVolumes,
                 Sources = await ScanSourcesAsync(gathered, ct),
                 InPlace = context.Get(options.InPlace),
+                BuildInputs = _built.Inputs.Count == 0 ? null : _built.Inputs,
+                UsesIgnoredOverride = _overrideAnswer,
             }
         );
     }
@@ -126,23 +153,47 @@ internal sealed class DeployRequestBuilder(
     /// <inheritdoc cref="ProjectSourceScanner.ReadChunk"/>
     public byte[] ReadChunk(string digest) => _scanner!.ReadChunk(digest);
 
-    /// <summary>Reads the files with their secrets, and builds the images if requested. It needs no server.</summary>
-    public async Task<GatheredComposeBundle> GatherAndBuildAsync(CancellationToken ct)
+    /// <summary>Reads the files with their secrets and the stack's stored variables.</summary>
+    public async Task<GatheredComposeBundle> ReadAsync(CancellationToken ct)
     {
-        var gathered = PrintNotes(await new LocalProject(context.Environment, Source).GatherWholeAsync(ct));
-        if (ChecksName && stack is not null)
-            await StackNameCheck.RunAsync(context, Source, gathered, ct);
-        if (
-            builds
-            && gathered is { Reading: ComposeReadResult.ValidStack(var read, _), Bundle.ProjectDirectory: { } folder }
-        )
+        var source = Source;
+        if (source.StackName is { } known)
+            _inputs = await FetchInputsAsync(known, ct);
+        source = source with
         {
-            var images = await new ImageBuilder(context.Environment, context.IsQuiet).RunAsync(read, folder, ct);
-            gathered = gathered with { Bundle = gathered.Bundle with { BuiltImages = images } };
-        }
+            StoredVariables = _inputs?.Variables,
+            SkipsOverride = !await UsesOverrideAsync(source, ct),
+        };
+        var gathered = PrintNotes(await new LocalProject(context.Environment, source).GatherWholeAsync(ct));
+        if (ChecksName && stack is not null)
+            await StackNameCheck.RunAsync(context, source, gathered, ct);
 
+        // The name was in a file that can be read only once.
+        if (source.StackName is null && gathered.StackName is { } found)
+            _inputs = await FetchInputsAsync(found, ct);
         return gathered;
     }
+
+    /// <summary>Like <see cref="ReadAsync"/>, without a server.</summary>
+    public async Task<GatheredComposeBundle> ReadOfflineAsync(CancellationToken ct) =>
+        PrintNotes(await new LocalProject(context.Environment, Source).GatherWholeAsync(ct));
+
+    /// <summary>Builds the images that need it, and adds their IDs.</summary>
+    /// <inheritdoc cref="ProjectBuilder.BuildForDeployAsync" path="/param"/>
+    public async Task<GatheredComposeBundle> BuildAsync(
+        GatheredComposeBundle gathered,
+        IReadOnlyCollection<string> skipped,
+        bool isDryRun,
+        CancellationToken ct
+    )
+    {
+        if (gathered.Reading is not ComposeReadResult.ValidStack(var read, _))
+            return gathered;
+        _built = await CreateBuilder(read, gathered.Bundle).BuildForDeployAsync(builds, skipped, isDryRun, ct);
+        return gathered with { Bundle = gathered.Bundle with { BuiltImages = _built.Images } };
+    }
+
+    public ProjectBuilder CreateBuilder(StackSpec read, Bundle bundle) => new(context, read, bundle, _inputs);
 
     /// <inheritdoc cref="LocalImageUploader.WithUnsent"/>
     public StackChangeResponse WithUnsentImages(StackChangeResponse plan) =>
@@ -156,6 +207,49 @@ internal sealed class DeployRequestBuilder(
     /// </summary>
     public async Task<GatheredComposeBundle> GatherOfflineAsync(CancellationToken ct) =>
         PrintNotes(await new LocalProject(context.Environment, Source).GatherAsync(ct));
+
+    // An image of that name on this machine may be older than the sources.
+    private bool KeepsBuiltImage(ServiceSpec service) =>
+        _built.Inputs.ContainsKey(service.Name)
+        || (
+            builds == BuildMode.Never
+            && _inputs?.Builds.Any(build => build.Service == service.Name && build.Image == service.Container.Image)
+                is true
+        );
+
+    /// <returns>Null if the server does not have that route yet.</returns>
+    private Task<DeployInputs?> FetchInputsAsync(string name, CancellationToken ct) =>
+        context.Api.FindAsync(StackApi.GetInputs.Bind(name), ct);
+
+    /// <summary>An override file that is not in git may be a laptop's or the server's own, so the user is asked once.</summary>
+    private async Task<bool> UsesOverrideAsync(ComposeFileOptions source, CancellationToken ct)
+    {
+        if (
+            source.Files is not []
+            || Target?.Project?.OverrideFile is not { } file
+            || _inputs is null
+            || _inputs.UsesIgnoredOverride is true
+        )
+            return true;
+        if (!await IsLeftOutOfGitAsync(file, Target.Project.File, ct))
+            return true;
+        if (_inputs.UsesIgnoredOverride is false)
+            return false;
+        if (!context.IsInteractive || context.IsDryRun || context.Get(context.Common.Yes))
+            return true;
+
+        var question =
+            $"{Path.GetFileName(file)} is not in git, so it may be meant for development. Use it for stack {Target.Stack}, now and from now on?";
+        _overrideAnswer = await context.Printer.ConfirmAsync(question, ct);
+        return _overrideAnswer.Value;
+    }
+
+    private async Task<bool> IsLeftOutOfGitAsync(string file, string composeFile, CancellationToken ct)
+    {
+        var git = new GitIndexReader(context.Time, warn: _ => { });
+        return await git.ReadAsync(file, ct) is { Tracked.Count: 0 }
+            && await git.ReadAsync(composeFile, ct) is { Tracked.Count: > 0 };
+    }
 
     private GatheredComposeBundle PrintNotes(GatheredComposeBundle gathered)
     {

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Gantry.Cli.Commands.Deployments;
+using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
@@ -21,7 +22,7 @@ internal static class PlanCommand
             shared.CreateStackArgument(),
             "Stack name (default: `name:` in the compose file, or the directory name)"
         );
-        var files = new StackFileOptions();
+        var files = new StackFileOptions(shared.Common.Project);
         var prune = new Option<bool>("--prune")
         {
             Description =
@@ -36,7 +37,7 @@ internal static class PlanCommand
         };
         var command = new Command(
             "plan",
-            "Show which services and tasks a deploy would create, replace, update in place or remove, and on which nodes. For a manifest, show what apply would do"
+            "Show what a deploy would change. Lists the services and tasks that it would create, replace, update in place or remove, and on which nodes. For a manifest, show what apply would do"
         );
         files
             .AddToDeploy(command)
@@ -77,7 +78,13 @@ internal static class PlanCommand
                     context.Get(prune),
                     context.Get(strict),
                     ResolveImageOption.Parse(context.Get(resolve))
-                ),
+                )
+                {
+                    Target = await new ProjectLocator(context, isChange: true) { Asks = false }.FindAsync(
+                        context.Get(stack),
+                        ct
+                    ),
+                },
                 context.Get(detailed),
                 ct
             );

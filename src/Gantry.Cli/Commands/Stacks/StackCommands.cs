@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Gantry.Cli.Commands.Deployments;
+using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Commands.Services;
 using Gantry.Cli.Commands.Tasks;
 using Gantry.Cli.Output;
@@ -92,7 +93,7 @@ internal static class StackCommands
         );
     }
 
-    private static async Task<int> RemoveAsync(
+    public static async Task<int> RemoveAsync(
         CommandContext context,
         string stack,
         bool withVolumes,
@@ -112,10 +113,13 @@ internal static class StackCommands
                 return ExitCode.Error;
         }
 
-        return await new ChangeSubmitter(context).RunAsync(
+        var code = await new ChangeSubmitter(context).RunAsync(
             StackApi.Remove.Bind(stack).WithQuery("volumes", withVolumes),
             ct
         );
+        if (!context.IsDryRun)
+            new ProjectMemoryFile(context.Environment).Forget(context.Target, stack);
+        return code;
     }
 
     private static Command CreateSwitch(

@@ -1,40 +1,22 @@
 using System.CommandLine;
+using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Output;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Cli.Commands.Stacks;
 
 /// <summary>Options that select a stack's files, shared by deploy, plan, validate and config.</summary>
-internal sealed class StackFileOptions
+internal sealed class StackFileOptions(ProjectOptions project)
 {
-    public Option<string[]> Files { get; } =
-        new("--file", "-f", "--compose-file", "-c")
-        {
-            Description =
-                "Compose file; - reads standard input. Repeat to merge several files in order (default: compose.yaml and compose.override.yaml)",
-            HelpName = "FILE",
-        };
+    public Option<string[]> Files => project.Files;
 
-    public Option<string[]> EnvFiles { get; } =
-        new("--env-file")
-        {
-            Description =
-                "File with values for the variables in the compose file, used instead of .env. Repeat to use several files; later files take precedence",
-            HelpName = "FILE",
-        };
+    public Option<string[]> EnvFiles => project.EnvFiles;
 
-    public Option<string[]> Profiles { get; } =
-        new("--profile") { Description = "Compose profile to enable; can be repeated", HelpName = "NAME" };
+    public Option<string[]> Profiles => project.Profiles;
 
-    public Option<string?> ProjectName { get; } =
-        new("--project-name", "-p") { Description = "Stack name, if STACK is not given", HelpName = "NAME" };
+    public Option<string?> ProjectName => project.Name;
 
-    public Option<string?> ProjectDirectory { get; } =
-        new("--project-directory")
-        {
-            Description = "Base directory for relative paths (default: directory of the first compose file)",
-            HelpName = "FOLDER",
-        };
+    public Option<string?> ProjectDirectory => project.Directory;
 
     public Option<bool> AllowOutside { get; } =
         new("--allow-outside")

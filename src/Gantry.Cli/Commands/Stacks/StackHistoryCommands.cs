@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Gantry.Cli.Commands.Deployments;
+using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
@@ -19,6 +20,16 @@ internal static class StackHistoryCommands
                 context.ListAsync(StackApi.ListRevisions.Bind(context.Get(stack)), DefineTable, ct)
             );
     }
+
+    public static Command CreateProjectHistory(SharedArguments shared) =>
+        new Command("history", "List the deployed revisions")
+            .With(shared.Common.Project.Name)
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var target = await new ProjectLocator(context, isChange: false).GetAsync("stack history STACK", ct);
+                return await target.Context.ListAsync(StackApi.ListRevisions.Bind(target.Stack), DefineTable, ct);
+            });
 
     public static Command CreateDiff(SharedArguments shared)
     {
@@ -55,6 +66,26 @@ internal static class StackHistoryCommands
     public static Command CreateRollback(SharedArguments shared)
     {
         var stack = shared.CreateStackArgument();
+        var command = new Command(
+            "rollback",
+            "Roll a stack back to an earlier revision, without canary steps or migrations"
+        );
+        return AddRollback(shared, command.With(stack), (context, _) => Task.FromResult(context.Get(stack)));
+    }
+
+    public static Command CreateProjectRollback(SharedArguments shared) =>
+        AddRollback(
+            shared,
+            new Command("rollback", "Return to an earlier revision").With(shared.Common.Project.Name),
+            async (context, ct) => (await ProjectCommands.BeginAsync(context, "stack rollback STACK", ct)).Stack
+        );
+
+    private static Command AddRollback(
+        SharedArguments shared,
+        Command command,
+        Func<CommandContext, CancellationToken, Task<string>> findStack
+    )
+    {
         var revision = new Argument<int?>("REVISION")
         {
             Description =
@@ -65,14 +96,14 @@ internal static class StackHistoryCommands
         {
             Description = "Also run the pre_deploy commands, migrations and other one-time jobs of that revision",
         };
-        return new Command("rollback", "Roll a stack back to an earlier revision, without canary steps or migrations")
-            .With(stack, revision, runJobs, shared.Common.Yes)
+        return command
+            .With(revision, runJobs, shared.Common.Yes)
             .With(shared.Common.Accept)
             .WithChangeOptions(shared)
-            .WithAction(shared, (context, ct) =>
-                new ChangeSubmitter(context).RunAsync(
+            .WithAction(shared, async (context, ct) =>
+                await new ChangeSubmitter(context).RunAsync(
                     StackApi
-                        .RollBack.Bind(context.Get(stack))
+                        .RollBack.Bind(await findStack(context, ct))
                         .WithQuery("revision", context.Get(revision))
                         .WithQuery("runJobs", context.Get(runJobs)),
                     ct

@@ -12,7 +12,7 @@ internal static class ValidateCommand
             shared.CreateStackArgument(),
             "Stack name (default: `name:` in the compose file, or the directory name)"
         );
-        var files = new StackFileOptions();
+        var files = new StackFileOptions(shared.Common.Project);
         var strict = new Option<bool>("--strict") { Description = "Treat warnings as errors" };
         var command = new Command("validate", "Check compose files for errors. Works without a server");
         var output = new Option<string?>("--output", "-o")

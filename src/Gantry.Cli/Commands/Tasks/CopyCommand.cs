@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Formats.Tar;
+using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Host.Files;
@@ -25,8 +26,8 @@ internal static class CopyCommand
             Description =
                 "A local path, SERVICE:PATH or TASK:PATH. An existing folder gets the copy inside it; - writes a tar archive",
         };
-        return new Command("cp", "Copy a file or folder between this machine and a running container")
-            .With(source, destination)
+        return new Command("cp", "Copy files to or from a running container")
+            .With(source, destination, shared.Common.Project.Name)
             .WithAction(shared, async (context, ct) =>
             {
                 var (from, to) = (context.Get(source), context.Get(destination));
@@ -76,6 +77,7 @@ internal static class CopyCommand
         CancellationToken ct
     )
     {
+        (context, subject) = await new ProjectLocator(context, isChange: false).QualifyAsync(subject, ct);
         var task = await ExecCommand.ResolveTaskAsync(context, subject, isOfTask: false, ct);
         using var tunnel = await TaskTunnel.OpenAsync(
             context.Api,
@@ -116,6 +118,7 @@ internal static class CopyCommand
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(from, context.Environment.WorkingDirectory));
         if (from != Archive && !Path.Exists(full))
             throw new CliException(ExitCode.NotFound, $"{from} does not exist.");
+        (_, subject) = await new ProjectLocator(context, isChange: true).QualifyAsync(subject, ct);
         var task = await ExecCommand.ResolveTaskAsync(context, subject, isOfTask: false, ct);
         using var tunnel = await TaskTunnel.OpenAsync(
             context.Api,

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
@@ -25,15 +26,22 @@ internal static class ExecCommand
         var options = new ExecOptions();
         var command = new Command(
             "exec",
-            "Run a command in a running container, and exit with the exit code of the command"
+            "Run a command in a running container. Exits with the exit code of the command"
         );
+        if (!isOfTask)
+            command.Add(shared.Common.Project.Name);
         return options
             .AddTo(command)
             .With(subject, words)
             .WithAction(shared, async (context, ct) =>
             {
                 var request = await options.BuildRequestAsync(context, context.Get(words), ct);
-                var task = await ResolveTaskAsync(context, context.Get(subject), isOfTask, ct);
+                var name = context.Get(options.Index) is { } index
+                    ? $"{context.Get(subject)}.{index}"
+                    : context.Get(subject);
+                if (!isOfTask)
+                    (_, name) = await new ProjectLocator(context, isChange: true).QualifyAsync(name, ct);
+                var task = await ResolveTaskAsync(context, name, isOfTask, ct);
                 return await new ExecSession(context.Api, context.Environment, request).RunAsync(task, ct);
             });
     }

@@ -9,9 +9,12 @@ internal sealed class ExecOptions
 {
     private readonly Option<bool> _interactive = new("--interactive", "-i")
     {
-        Description = "Pass standard input to the command (default: if it is a file or pipe)",
+        Description = "Pass standard input to the command (default). Use -i=false to keep it",
     };
-    private readonly Option<bool> _tty = new("--tty", "-t") { Description = "Allocate a terminal" };
+    private readonly Option<bool> _tty = new("--tty", "-t")
+    {
+        Description = "Allocate a terminal (default: if input and output are one)",
+    };
     private readonly Option<bool> _noTty = new("--no-tty", "-T")
     {
         Description = "Pass standard input without a terminal, as in docker compose exec",
@@ -43,8 +46,11 @@ internal sealed class ExecOptions
         HelpName = "FILE",
     };
 
+    public Option<int?> Index { get; } =
+        new("--index") { Description = "Number of the replica, like SERVICE.N", HelpName = "N" };
+
     public Command AddTo(Command command) =>
-        command.With(_interactive, _tty, _noTty, _detach, _user, _workdir, _env, _envFile);
+        command.With(_interactive, _tty, _noTty, _detach, _user, _workdir, _env, _envFile, Index);
 
     /// <exception cref="CliException">Two options contradict each other, or a variable has no value.</exception>
     public async Task<ExecRequest> BuildRequestAsync(
@@ -54,7 +60,10 @@ internal sealed class ExecOptions
     )
     {
         CheckInput(context);
-        var (isTerminal, isDetached) = (context.Get(_tty), context.Get(_detach));
+        var isDetached = context.Get(_detach);
+        var isTerminal = context.IsGiven(_tty)
+            ? context.Get(_tty)
+            : context.IsInteractive && !isDetached && !context.Get(_noTty);
         var variables = await ReadVariablesAsync(context, ct);
         var size = isTerminal && !isDetached ? Terminal.GetSize(Terminal.StandardOutput) : null;
         return new ExecRequest(
@@ -74,7 +83,7 @@ internal sealed class ExecOptions
     private bool ShouldForwardInput(CommandContext context) =>
         context.IsGiven(_interactive)
             ? context.Get(_interactive)
-            : !context.Get(_detach) && !context.Get(_tty) && (context.Get(_noTty) || !context.Environment.InIsTerminal);
+            : !context.Get(_detach) && (!context.Get(_tty) || context.Environment.InIsTerminal);
 
     private void CheckInput(CommandContext context)
     {

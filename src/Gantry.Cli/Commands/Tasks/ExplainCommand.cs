@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
@@ -11,15 +12,16 @@ internal static class ExplainCommand
     public static Command Create(SharedArguments shared)
     {
         var subject = shared.CreateSubjectArgument("SERVICE|TASK", "Name or ID of a service or task");
-        return new Command(
-            "explain",
-            "Explain why a task or service is pending, restarting or unhealthy, and how to fix it"
-        )
-            .With(subject, shared.Common.Output, shared.Common.Format)
+        return new Command("explain", "Explain why a service or task does not run, and how to fix it")
+            .With(subject, shared.Common.Project.Name, shared.Common.Output, shared.Common.Format)
             .WithAction(shared, async (context, ct) =>
             {
                 var format = context.GetDocumentFormat();
-                var explanation = await FetchAsync(context, context.Get(subject), ct);
+                var (target, name) = await new ProjectLocator(context, isChange: false).QualifyAsync(
+                    context.Get(subject),
+                    ct
+                );
+                var explanation = await FetchAsync(target, name, ct);
                 context.PrintDocument(
                     format,
                     explanation,

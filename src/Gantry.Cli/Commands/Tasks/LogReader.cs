@@ -25,11 +25,27 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
     private bool _isAnyShown;
     private bool _isAnyMissing;
 
-    public async Task<int> RunAsync(string subject, bool isOfTask, CancellationToken ct)
+    public async Task<int> RunAsync(string subject, bool isOfTask, CancellationToken ct) =>
+        await PrintAsync(isOfTask ? LogSource.FromTask(subject) : await ResolveSourceAsync(subject, ct), _ => true, ct);
+
+    /// <param name="names">Full names of services and tasks; empty for all.</param>
+    public Task<int> RunForStackAsync(string stack, IReadOnlyList<string> names, CancellationToken ct) =>
+        PrintAsync(
+            new LogSource(StackApi.ReadLogs.Bind(stack), IsOneTask: false),
+            line =>
+                names is []
+                || line.Stream == LogLine.OwnStream
+                || names.Any(name => $"{line.Task}.".StartsWith($"{name}.", StringComparison.Ordinal)),
+            ct
+        );
+
+    private async Task<int> PrintAsync(LogSource source, Func<LogLine, bool> isShown, CancellationToken ct)
     {
-        var source = isOfTask ? LogSource.FromTask(subject) : await ResolveSourceAsync(subject, ct);
         await foreach (var line in ReadLines(source, ct))
-            Print(line, source.IsOneTask);
+        {
+            if (isShown(line))
+                Print(line, source.IsOneTask);
+        }
 
         return (_isAnyMissing, _isAnyShown) switch
         {
@@ -45,7 +61,7 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
         if (
             query.Run is null
             && !subject.Contains('.')
-            && await FindAsync(StackApi.ListServices.Bind(subject), ct) is not null
+            && await context.Api.FindAsync(StackApi.ListServices.Bind(subject), ct) is not null
         )
             return new LogSource(StackApi.ReadLogs.Bind(subject), IsOneTask: false);
         try
@@ -56,21 +72,6 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
         catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
         {
             return LogSource.FromTask(subject);
-        }
-    }
-
-    private async Task<ListResponse<ServiceItem>?> FindAsync(
-        ApiRequest<ListResponse<ServiceItem>> request,
-        CancellationToken ct
-    )
-    {
-        try
-        {
-            return await context.Api.CallAsync(request, ct);
-        }
-        catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
-        {
-            return null;
         }
     }
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Output;
 using Gantry.Client;
 using Gantry.Client.Routes;
@@ -19,6 +20,35 @@ internal static class LogsCommand
             isOfTask,
             run: null
         );
+
+    public static Command CreateInProject(SharedArguments shared)
+    {
+        var subjects = SharedArguments.ToVariadic(shared.CreateLogSourceArgument());
+        subjects.Arity = ArgumentArity.ZeroOrMore;
+        subjects.Description = "Services of the project, or any stack, service or task (default: the project)";
+        var command = new Command("logs", "Show the logs of containers").With(subjects, shared.Common.Project.Name);
+        return AddOptions(shared, command, async (context, query, style, ct) =>
+        {
+            var names = context.Get(subjects);
+            var locator = new ProjectLocator(context, isChange: false);
+            var target = names is []
+                ? await locator.GetAsync("logs STACK|SERVICE", ct)
+                : await locator.FindOwnerAsync(names, ct);
+            var reader = new LogReader(target?.Context ?? context, query, style);
+            return await (
+                (target, names) switch
+                {
+                    (null, [var name]) => reader.RunAsync(name, isOfTask: false, ct),
+                    (null, _) => throw CliException.CreateUsageError(
+                        "Several names must all be services of the project in this folder.",
+                        "Show the logs of their stack: gantry logs STACK"
+                    ),
+                    (_, [var name]) => reader.RunAsync(target.GetFullName(name), isOfTask: false, ct),
+                    _ => reader.RunForStackAsync(target.Stack, [.. names.Select(target.GetFullName)], ct),
+                }
+            );
+        });
+    }
 
     /// <summary>Shows one run, as the tasks of others have the same names.</summary>
     public static Command CreateOfJob(SharedArguments shared) =>
@@ -41,6 +71,26 @@ internal static class LogsCommand
         Argument<string> subject,
         bool isOfTask,
         Option<int?>? run
+    )
+    {
+        var command = new Command("logs", description).With(subject);
+        if (run is not null)
+            command.Add(run);
+        return AddOptions(shared, command, async (context, query, style, ct) =>
+        {
+            if (run is not null)
+                query = query with
+                {
+                    Run = context.Get(run) ?? await FindLastRunAsync(context, context.Get(subject), ct),
+                };
+            return await new LogReader(context, query, style).RunAsync(context.Get(subject), isOfTask, ct);
+        });
+    }
+
+    private static Command AddOptions(
+        SharedArguments shared,
+        Command command,
+        Func<CommandContext, LogQuery, LogOutputOptions, CancellationToken, Task<int>> show
     )
     {
         var follow = new Option<bool>("--follow", "-f") { Description = "Keep running and show new output" };
@@ -82,22 +132,9 @@ internal static class LogsCommand
             HelpName = "ID",
         };
         var search = new LogSearchOptions();
-        var command = new Command("logs", description).With(
-            subject,
-            follow,
-            since,
-            until,
-            tail,
-            timestamps,
-            noPrefix,
-            raw,
-            output,
-            task
-        );
+        command.With(follow, since, until, tail, timestamps, noPrefix, raw, output, task);
         search.AddTo(command);
-        if (run is not null)
-            command.Add(run);
-        return command.WithAction(shared, async (context, ct) =>
+        return command.WithAction(shared, (context, ct) =>
         {
             var now = context.Time.GetUtcNow();
             var query = new LogQuery(
@@ -121,12 +158,7 @@ internal static class LogsCommand
                     "-o json always includes the task and the time and prints the line unchanged.",
                     "Remove -t, --no-prefix and --raw."
                 );
-            if (run is not null)
-                query = query with
-                {
-                    Run = context.Get(run) ?? await FindLastRunAsync(context, context.Get(subject), ct),
-                };
-            return await new LogReader(context, query, style).RunAsync(context.Get(subject), isOfTask, ct);
+            return show(context, query, style, ct);
         });
     }
 

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Net.WebSockets;
+using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Output;
 using Gantry.Client;
 using Gantry.Client.Routes;
@@ -30,11 +31,15 @@ internal static class PortForwardCommand
             "port-forward",
             "Forward a port on this machine's loopback address to a container, until interrupted"
         )
-            .With(subject, ports)
+            .With(subject, ports, shared.Common.Project.Name)
             .WithAction(shared, async (context, ct) =>
             {
                 var (local, remote) = ParsePorts(context.Get(ports));
-                var (name, lookup, connect) = await ResolveAsync(context, context.Get(subject), ct);
+                var (_, qualified) = await new ProjectLocator(context, isChange: true).QualifyAsync(
+                    context.Get(subject),
+                    ct
+                );
+                var (name, lookup, connect) = await ResolveAsync(context, qualified, ct);
                 connect = connect.WithQuery("port", remote);
                 await CheckAccessAsync(context, connect, ct);
                 using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Output;
 using Gantry.Client;
 using Gantry.Client.Routes;
@@ -17,13 +18,11 @@ internal static class TaskListCommands
 
     public static Command CreatePs(SharedArguments shared)
     {
-        var stack = SharedArguments.ToOptional(
-            shared.CreateStackArgument(),
-            "Only show the tasks of this stack, including stopped and failed ones"
-        );
-        return Create(shared, "ps", "List tasks", stack, (context, _) =>
-            Task.FromResult(new TaskSelector((Stack, context.Get(stack))))
-        );
+        var names = shared.CreateTaskOwnersArgument();
+        return Create(shared, "ps", "List tasks", names, (context, ct) =>
+                SelectInProjectAsync(context, context.Get(names), ct)
+            )
+            .With(shared.Common.Project.Name);
     }
 
     public static Command CreateTaskLs(SharedArguments shared)
@@ -114,6 +113,7 @@ internal static class TaskListCommands
                         "Remove one of these options, or use -o json to see the service IDs."
                     );
                 var choice = await choose(context, ct);
+                context = choice.Context ?? context;
                 if (choice is { Query.Value: null, ExitCode: not ExitCode.Ok, Scope: null })
                     return choice.ExitCode;
                 var host =
@@ -123,7 +123,7 @@ internal static class TaskListCommands
                 var request = TaskApi
                     .List.WithQuery(choice.Query.Name, choice.Query.Value)
                     .WithQuery("node", host)
-                    .WithQuery("previous", choice.IsNamed && !context.Get(all))
+                    .WithQuery("previous", choice is { IsNamed: true, ShowsOnlyCurrent: false } && !context.Get(all))
                     .WithQuery("all", context.Get(all));
                 var ids = context.Get(noResolve) ? await NodeNameResolver.FetchIdsAsync(context, ct) : null;
                 var code = await ShowAsync(context, request, choice, ids, ct);
@@ -152,6 +152,23 @@ internal static class TaskListCommands
                 Scope = choice.Scope,
                 Shown = nodeIds is null ? null : task => WithIdsAsNames(task, nodeIds),
             };
+    }
+
+    private static async Task<TaskSelector> SelectInProjectAsync(
+        CommandContext context,
+        string[] names,
+        CancellationToken ct
+    )
+    {
+        if (await new ProjectLocator(context, isChange: false).FindOwnerAsync(names, ct) is not { } target)
+            return names.Length > 1
+                ? await SelectByServicesAsync(context, names, ct)
+                : new TaskSelector((Stack, names.FirstOrDefault()));
+
+        var selector = names is []
+            ? new TaskSelector((Stack, target.Stack))
+            : await SelectByServicesAsync(target.Context, [.. names.Select(target.GetFullName)], ct);
+        return selector with { Context = target.Context, ShowsOnlyCurrent = true };
     }
 
     /// <summary>
@@ -237,4 +254,10 @@ internal sealed record TaskSelector(
     /// why a service fails. A list of everything would be mostly history.
     /// </summary>
     public bool IsNamed => Query.Value is not null || Scope is not null;
+
+    /// <summary>Leaves out the previous tasks, as <c>docker compose ps</c> does.</summary>
+    public bool ShowsOnlyCurrent { get; init; }
+
+    /// <summary>Talks to the cluster of the project; null for that of the command.</summary>
+    public CommandContext? Context { get; init; }
 }

@@ -50,6 +50,7 @@ internal static class TaskTableDefinition
         )
         {
             Order = Compare,
+            OptionalColumns = ["DESIRED STATE", "ID", "IMAGE"],
         };
 
     private static int Compare(TaskItem a, TaskItem b)

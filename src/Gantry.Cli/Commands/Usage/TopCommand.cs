@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
@@ -12,27 +13,41 @@ internal static class TopCommand
 
     public static Command Create(SharedArguments shared)
     {
-        var stack = SharedArguments.ToOptional(shared.CreateStackArgument(), "Only show tasks of this stack");
+        var subject = SharedArguments.ToOptional(
+            shared.CreateNameArgument("SERVICE|STACK", "", CompletionSource.Stacks),
+            "A service of the project, or a stack (default: the project, or all tasks outside a project)"
+        );
         var service = shared.CreateServiceFilter("Only show tasks of this service");
         return new Command("top", "Show the resource usage of tasks")
-            .With(stack, service)
+            .With(subject, service, shared.Common.Project.Name)
             .WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) =>
-                PollingListPrinter.RunAsync(
+            .WithAction(shared, async (context, ct) =>
+            {
+                var name = context.Get(subject);
+                var request = MonitorApi
+                    .ListTaskUsage.WithQuery("stack", name)
+                    .WithQuery("service", context.Get(service));
+                var locator = new ProjectLocator(context, isChange: false);
+                if (
+                    !context.IsGiven(service)
+                    && await locator.FindOwnerAsync(name is null ? [] : [name], ct) is { } target
+                )
+                {
+                    context = target.Context;
+                    request = MonitorApi
+                        .ListTaskUsage.WithQuery("stack", target.Stack)
+                        .WithQuery("service", name is null ? null : target.GetFullName(name));
+                }
+
+                return await PollingListPrinter.RunAsync(
                     context,
                     TaskUsageTableDefinition.Create(),
                     context.Get(context.Common.Watch) ? RefreshInterval : null,
-                    stop =>
-                        context.Api.CallAsync(
-                            MonitorApi
-                                .ListTaskUsage.WithQuery("stack", context.Get(stack))
-                                .WithQuery("service", context.Get(service)),
-                            stop
-                        ),
+                    stop => context.Api.CallAsync(request, stop),
                     usage => PrintMissing(context.Printer, usage),
                     ct
-                )
-            );
+                );
+            });
     }
 
     /// <returns>The exit code.</returns>

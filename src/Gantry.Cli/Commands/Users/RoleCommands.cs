@@ -55,8 +55,7 @@ internal static class RoleCommands
         var table = new TextTable(["ROUTE", "SINCE", "ACTION"]);
         foreach (var action in role.Actions)
             table.Add([action.Route, RoleGrant.FormatRole(action.Since), action.Summary]);
-        foreach (var line in table.FormatLines())
-            context.Printer.WriteLine(line);
+        context.Printer.WriteTable(table);
     }
 
     private static string FormatHolders(UserRoleItem role) =>

@@ -1,3 +1,4 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Managers;
 using Gantry.Manager.Orchestration.Planning.Conditions;
@@ -35,4 +36,18 @@ internal sealed class ConditionReader(
                 FindDiskShare = managers.FindDiskShare,
             }
         );
+
+    /// <summary>Returns those that the caller may see.</summary>
+    public List<Condition> ReadFor(Snapshot state, Caller caller) =>
+        Read(state).FindAll(condition => MaySee(caller, condition));
+
+    private static bool MaySee(Caller caller, Condition condition) =>
+        condition.Stack is { } stack
+            ? caller.CanSee(stack)
+            : caller is { Access: >= AccessLevel.Read, Stack: null }
+                || condition.Type
+                    is ConditionType.QuorumLost
+                        or ConditionType.RestorePending
+                        or ConditionType.SecretsLocked
+                        or ConditionType.StoreUnwritable;
 }

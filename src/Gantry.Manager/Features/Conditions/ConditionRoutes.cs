@@ -27,16 +27,6 @@ internal sealed class ConditionRoutes(StateStore store, ConditionReader conditio
                 )
         );
 
-    private static bool MaySee(Caller caller, Condition condition) =>
-        condition.Stack is { } stack
-            ? caller.CanSee(stack)
-            : caller is { Access: >= AccessLevel.Read, Stack: null }
-                || condition.Type
-                    is ConditionType.QuorumLost
-                        or ConditionType.RestorePending
-                        or ConditionType.SecretsLocked
-                        or ConditionType.StoreUnwritable;
-
     private ListResponse<Condition> List(Snapshot state, Caller caller) =>
-        new(conditions.Read(state).FindAll(condition => MaySee(caller, condition)), $"{state.Revision}");
+        new(conditions.ReadFor(state, caller), $"{state.Revision}");
 }

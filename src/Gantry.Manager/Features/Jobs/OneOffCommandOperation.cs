@@ -48,7 +48,7 @@ internal sealed class OneOffCommandOperation(ControlOperationExecutor executor)
         IEnumerable<SuspectedDanger> suspects
     )
     {
-        if ((FindProblem(service, request) ?? Validate(request)) is { } problem)
+        if ((FindProblem(context.Tx.State, service, request) ?? Validate(request)) is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
 
         var run = Start(
@@ -156,9 +156,9 @@ internal sealed class OneOffCommandOperation(ControlOperationExecutor executor)
             : null;
     }
 
-    private static string? FindProblem(Service service, OneOffCommandRequest request)
+    private static string? FindProblem(Snapshot state, Service service, OneOffCommandRequest request)
     {
-        if (service.IsStopped)
+        if (state.FindStack(service.Stack) is { IsStopped: true })
             return $"Service '{service.FullName}' is stopped. Start it with 'gantry stack start {service.Stack}'.";
         var slots = service.Spec.Mode.IsGlobal ? 0 : Math.Max(service.FileSpec.Replicas, service.Spec.Replicas);
         if (request.Slot < 1 || request.Slot > slots)

@@ -228,7 +228,7 @@ internal sealed class CommitDeployer(
         return (request with { Sources = sources }, notes);
     }
 
-    private static async Task<GatheredComposeBundle> GatherAsync(
+    private async Task<GatheredComposeBundle> GatherAsync(
         GitSource source,
         string root,
         GitCommit commit,
@@ -243,7 +243,10 @@ internal sealed class CommitDeployer(
             source.Stack,
             settings.ProjectDirectory,
             AllowsOutside: false
-        );
+        )
+        {
+            StoredVariables = cipher.OpenVariables(store.Current, source.Stack),
+        };
         try
         {
             var confined = ProjectEnvironment.CreateConfined(root);

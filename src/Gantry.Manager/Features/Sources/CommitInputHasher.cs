@@ -1,8 +1,6 @@
 using System.Collections.ObjectModel;
-using System.Security.Cryptography;
 using System.Text.Json;
 using Gantry.Compose.Projects;
-using Gantry.Host.Files;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
@@ -21,9 +19,7 @@ internal sealed class CommitInputHasher(string root, Bundle bundle, StackSpec st
 
     private const int MaxContexts = 200;
 
-    private readonly ProjectBoundary _boundary = new(root, home: null) { Root = root };
-    private readonly Dictionary<string, string> _fileHashes = [];
-    private int _contexts;
+    private readonly BuildInputHasher _builds = new(bundle.ProjectDirectory!, root);
 
     /// <summary>Returns the input, still without digests.</summary>
     /// <exception cref="GitException">A build context cannot be read, or there are too many.</exception>
@@ -88,8 +84,11 @@ internal sealed class CommitInputHasher(string root, Bundle bundle, StackSpec st
 
     private string HashBuild(ServiceSpec service, CancellationToken ct)
     {
-        var build = service.Build!;
-        var dockerfile = GetFullPath(Path.Combine(build.Context, build.Dockerfile ?? "Dockerfile"));
+        if (_builds.Contexts + service.Build!.AdditionalContexts.Count >= MaxContexts)
+            throw new GitException($"The stack has more than {MaxContexts} build contexts. Split it.")
+            {
+                IsPermanent = true,
+            };
 
         // Changes of these files arrive without a new image.
         HashSet<string> delivered =
@@ -98,57 +97,10 @@ internal sealed class CommitInputHasher(string root, Bundle bundle, StackSpec st
             .. bundle.Files.Select(file => GetFullPath(file.Path)),
             .. service.Container.Mounts.Select(mount => mount.ProjectPath).OfType<string>().Select(GetFullPath),
         ];
-        var contexts = build
-            .AdditionalContexts.Values.Prepend(build.Context)
-            .Select(GetFullPath)
-            .Where(folder => _boundary.Contains(folder) && Directory.Exists(folder));
-        return Hash([
-            JsonWithoutDefaults.Write(build),
-            IsOwnFile(dockerfile) ? HashFile(dockerfile) : "",
-            .. contexts.Select(folder => HashContext(folder, dockerfile, delivered, ct)),
-        ]);
+        return _builds.Compute(service.Build, delivered, ct);
     }
 
-    private string HashContext(string folder, string dockerfile, HashSet<string> delivered, CancellationToken ct)
-    {
-        if (++_contexts > MaxContexts)
-            throw new GitException($"The stack has more than {MaxContexts} build contexts. Split it.")
-            {
-                IsPermanent = true,
-            };
-        var ignoreFile = Array.Find([$"{dockerfile}.dockerignore", Path.Combine(folder, ".dockerignore")], IsOwnFile);
-        var ignored = DockerIgnoreFile.Read(ignoreFile);
-        return Hash(List(new DirectoryInfo(folder)));
-
-        // Links are not followed.
-        IEnumerable<string> List(DirectoryInfo parent) =>
-            parent
-                .EnumerateFileSystemInfos()
-                .Where(entry => !delivered.Contains(entry.FullName) && entry.FullName != ignoreFile)
-                .OrderBy(entry => entry.Name, StringComparer.Ordinal)
-                .SelectMany(entry => entry is DirectoryInfo { LinkTarget: null } child ? List(child) : Describe(entry));
-
-        string[] Describe(FileSystemInfo entry)
-        {
-            ct.ThrowIfCancellationRequested();
-            var path = Path.GetRelativePath(folder, entry.FullName);
-            return ignored.Excludes(path) ? [] : [path, entry.LinkTarget ?? HashFile(entry.FullName)];
-        }
-    }
-
-    private string HashFile(string path)
-    {
-        if (_fileHashes.TryGetValue(path, out var known))
-            return known;
-        var file = new FileInfo(path);
-        using var content = file.OpenRead();
-        return _fileHashes[path] = $"{(int)file.UnixFileMode} {Convert.ToHexStringLower(SHA256.HashData(content))}";
-    }
-
-    private bool IsOwnFile(string path) => _boundary.Contains(path) && File.Exists(SymbolicLinkResolver.Resolve(path));
-
-    private string GetFullPath(string path) =>
-        Path.TrimEndingDirectorySeparator(Path.GetFullPath(path, bundle.ProjectDirectory!));
+    private string GetFullPath(string path) => _builds.GetFullPath(path);
 
     private string Hash(IEnumerable<string> parts) =>
         StableHash.ComputeSha256Hex(string.Join('\0', parts).Replace(root, "", StringComparison.Ordinal));

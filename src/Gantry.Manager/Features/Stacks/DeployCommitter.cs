@@ -10,6 +10,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
+using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Stacks;
@@ -109,6 +110,11 @@ internal sealed class DeployCommitter(
                 Claims = claims,
                 GrantedAccess = granted,
                 IsStopped = false,
+                IsDown = false,
+                StoppedServices =
+                [
+                    .. request.KeptServices.Where(name => next.Stops(name) && (request.IsPartial || !next.IsStopped)),
+                ],
                 IsRemoved = false,
                 RemovesVolumes = false,
             },
@@ -134,6 +140,8 @@ internal sealed class DeployCommitter(
     private void StoreDependencies(ChangeContext context, StackSpec spec, PreparedStackDeployment request)
     {
         logins.Store(context, spec.Name, request.Logins);
+        if (request.UsesIgnoredOverride is { } answer)
+            context.Tx.Put(context.Tx.State.GetEnvironment(spec.Name) with { UsesIgnoredOverride = answer });
         FileRules.Store(context, spec.Name, request.FileAnswers);
         foreach (var tree in request.Trees)
         {
@@ -150,6 +158,13 @@ internal sealed class DeployCommitter(
     {
         if (request.Condition.Check(spec.Name, state.FindStack(spec.Name)) is { } conflict)
             return new StackChangeOutcome.PreconditionFailed(conflict);
+        if (
+            state.GetEnvironment(spec.Name).Version != request.VariablesVersion
+            || spec.Services.Any(service => HasOtherSources(service, request))
+        )
+            return new StackChangeOutcome.Conflict(
+                $"The variables or the images of stack '{spec.Name}' were changed during the deploy. Try again."
+            );
         if (request.Origin != StackOrigin.Compose && (spec.Services.Count != 1 || !request.Prune))
             return new StackChangeOutcome.Rejected(
                 "A stack whose origin is not 'compose' has exactly one service, and needs prune."
@@ -169,6 +184,11 @@ internal sealed class DeployCommitter(
             );
         return found.ToList() is { Count: > 0 } problems ? StackChangeOutcome.Rejected.FromProblems(problems) : null;
     }
+
+    private static bool HasOtherSources(ServiceSpec service, PreparedStackDeployment request) =>
+        service.Build?.InputHash is { } built
+        && request.BuildInputs.GetValueOrDefault(service.Name, built) != built
+        && !request.KeptServices.Contains(service.Name);
 
     // With the same files, an operator or a deployer with a new rule can allow a volume or a network that a node has
     // refused.

@@ -1,11 +1,15 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Images;
+using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Stacks;
 
-/// <summary>What a redeploy or a git source adds to a deploy.</summary>
+/// <summary>What a redeploy, a git source or a change of variables adds to a deploy.</summary>
 internal sealed record DeployExtension
 {
+    /// <summary>Runs before the files are parsed, after the stored files and variables were added.</summary>
+    public Func<Bundle, Bundle>? ChangeBundle { get; init; }
+
     /// <summary>Replaces the lookup of the images. It runs only if the caller may deploy them.</summary>
     public Func<Task<ImageLookupResults>>? LookUpImages { get; init; }
 

@@ -1,3 +1,4 @@
+using Gantry.Compose.Projects;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Images;
@@ -13,7 +14,8 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
 {
     private const int MaxMessageLength = 1_000;
 
-    public DeployStepResult<ParsedDeploy> Read(string name, DeployRequest request)
+    /// <param name="changeBundle">See <see cref="DeployExtension.ChangeBundle"/>.</param>
+    public DeployStepResult<ParsedDeploy> Read(string name, DeployRequest request, Func<Bundle, Bundle>? changeBundle)
     {
         var state = store.Current;
         var problem = StackAdmissionChecks.ValidateName(name)
@@ -30,6 +32,9 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
                 Prune = request.Prune && deployed.Prune,
             };
 
+        var variables = cipher.OpenVariables(state, name);
+        var bundle = request.Bundle with { StoredVariables = variables.Count == 0 ? null : variables };
+        request = request with { Bundle = changeBundle?.Invoke(bundle) ?? bundle };
         var outcome = UploadedComposeReader.Read(name, request.Bundle);
         if (outcome is ComposeReadOutcome.Invalid invalid)
             return new StackChangeOutcome.InvalidCompose(invalid.Problems);
@@ -37,12 +42,49 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
         var compose = (ComposeReadOutcome.ParsedCompose)outcome;
         var stack = addresses.Normalize(FileCommandStarter.Narrow(compose.Stack, request)) with { Name = name };
         return new ParsedDeploy(
-            UploadedImageSelector.WithoutRenamedImages(deployed, stack, request),
+            deployed is null ? request : UploadedImageSelector.WithoutOutdatedImages(state, stack, request),
             compose with
             {
                 Stack = stack,
             },
-            deployed
+            deployed,
+            state.GetEnvironment(name).Version
+        );
+    }
+
+    public DeployInputs GetInputs(string stack)
+    {
+        var state = store.Current;
+        var revision = state.FindNewestRevision(stack);
+        List<DeployedBuild> builds = [];
+        foreach (
+            var service in state
+                .GetServices(stack)
+                .Select(service => service.Name)
+                .Union(revision?.Services.Select(spec => spec.Name) ?? [])
+        )
+        {
+            if (
+                InheritedImageFinder.FindOwnSpec(state, stack, service, StackOrigin.Compose) is
+                { Build: { } build, Container.BuiltImage: not null } spec
+            )
+                builds.Add(new DeployedBuild(service, spec.Container.Image, build.InputHash));
+        }
+
+        var hasOverride =
+            revision is not null
+            && cipher.OpenBundle(revision).ComposeFiles.Any(file => DefaultComposeFileNames.IsOverride(file.Path));
+        return new DeployInputs(
+            cipher.OpenVariables(state, stack),
+            builds,
+            [
+                .. state
+                    .Nodes.Where(node => !node.HasNoWorker)
+                    .Select(node => node.Facts.Architecture)
+                    .Where(name => name != "")
+                    .Distinct(),
+            ],
+            state.GetEnvironment(stack).UsesIgnoredOverride ?? (hasOverride ? true : null)
         );
     }
 
@@ -73,6 +115,13 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
 
         if (request.Sources?.Contains(null) == true || request.ReplaceFiles?.Contains(null) == true)
             return "sources and replaceFiles must not contain null.";
+        return ValidateImages(request);
+    }
+
+    private static string? ValidateImages(DeployRequest request)
+    {
+        if (request.BuildInputs?.Values.Any(hash => hash is not { Length: > 0 and <= 64 }) is true)
+            return "Each value of buildInputs must be a hash of at most 64 characters.";
 
         // Accept only image IDs. Nodes would pull any other reference from a registry that was not checked.
         return request

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Images;
@@ -36,7 +37,7 @@ internal sealed class DeployResolver(
         CancellationToken ct
     )
     {
-        var (request, compose, _) = deploy;
+        var (request, compose, _, _) = deploy;
         var project = await ResolveMountsAsync(compose.Stack, request, call, ct);
         if (project.FindRefusal() is { } refusal)
             return refusal;
@@ -65,6 +66,7 @@ internal sealed class DeployResolver(
         var found = await (lookUpImages?.Invoke() ?? LookUpImagesAsync(stack, request, ct));
         var prepared = Prepare(stack, request, condition, call.Caller) with
         {
+            VariablesVersion = deploy.VariablesVersion,
             Images = found,
             Warnings = [new("image_lookup", found.Warnings), .. compose.Warnings, .. project.Warnings],
             Notes =
@@ -163,6 +165,8 @@ internal sealed class DeployResolver(
             IsScoped = caller.Stack is not null,
             BuiltImages = request.Bundle.BuiltImages,
             LocalImages = request.Bundle.LocalImages,
+            BuildInputs = request.BuildInputs ?? ReadOnlyDictionary<string, string>.Empty,
+            UsesIgnoredOverride = request.UsesIgnoredOverride,
         };
     }
 

@@ -44,7 +44,7 @@ internal sealed class DeployStackOperation(
         CancellationToken ct
     )
     {
-        var read = reader.Read(name, request);
+        var read = reader.Read(name, request, extension.ChangeBundle);
         if (read.IsRefused)
             return executor.Refuse(read.Refusal, call);
 

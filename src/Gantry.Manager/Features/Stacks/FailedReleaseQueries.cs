@@ -8,13 +8,19 @@ namespace Gantry.Manager.Features.Stacks;
 /// <summary>Tells what is left of a stack's newest revision after a failure or a rollback. Pure.</summary>
 internal static class FailedReleaseQueries
 {
-    /// <summary>Returns the spec whose image the next release inherits, so that it repeats no digest that has failed.</summary>
+    /// <summary>Returns the spec whose image the next release inherits, so that it repeats no image that has failed.</summary>
     /// <param name="deployed">The service in the newest revision.</param>
-    /// <returns>Null if no version of the service has worked.</returns>
+    /// <returns>Null if no version of the service has worked, and a registry can be asked again.</returns>
     public static ServiceSpec? FindSurvivingSpec(Snapshot state, Stack stack, ServiceSpec deployed)
     {
-        // An uploaded image stays until the client sends another, as a built one does under Compose.
-        if (stack.AppliedRevision != stack.Revision || deployed.Container.BuiltImage is not null)
+        // A first release often fails for its settings, and only a client could bring its image again.
+        var surviving = FindLastGoodSpec(state, stack, deployed);
+        return surviving is null && deployed.Container.BuiltImage is not null ? deployed : surviving;
+    }
+
+    private static ServiceSpec? FindLastGoodSpec(Snapshot state, Stack stack, ServiceSpec deployed)
+    {
+        if (stack.AppliedRevision != stack.Revision)
             return deployed;
 
         // A migration has the image of its service, also if only that service was rolled back.
@@ -43,11 +49,12 @@ internal static class FailedReleaseQueries
             );
     }
 
-    /// <summary>Whether a service of the newest revision was scaled, updated or removed by hand.</summary>
+    /// <summary>Whether a service of the newest revision was scaled, updated, stopped or removed by hand.</summary>
     public static bool HasChangedServices(Snapshot state, Stack stack) =>
         stack.AppliedRevision == stack.Revision
         && (state.FindStackRevision(stack.Name, stack.Revision)?.Services ?? []).Any(spec =>
             state.FindService(stack.Name, spec.Name) is not { IsRemoved: false, Overrides.IsEmpty: true }
+            || stack.StoppedServices?.Contains(spec.Name) is true
         );
 
     // A halted image that has started on data stays, because an older one may not be able to read that data.

@@ -52,7 +52,7 @@ internal static class ImageDigestPinner
         var service = state.FindService(request.Stack.Name, spec.Name);
         var previous = InheritedImageFinder.Find(state, request.Stack.Name, spec.Name, name, request.Origin);
         if (UploadedImageSelector.Select(state, service, previous, spec, request) is { } upload)
-            return WithImage(spec, new ResolvedImage(name, UploadId: upload));
+            return WithImage(WithInputHash(spec, previous, upload, request), new ResolvedImage(name, UploadId: upload));
 
         // A digest is kept until the name changes, so deploying the same file again changes nothing.
         var kept = new ResolvedImage(name, previous?.Container.ImageDigest);
@@ -75,6 +75,22 @@ internal static class ImageDigestPinner
         var isAlreadyRunning =
             previous is { ImageByName: false } && FindRunningDigest(state, service, unchanged) == newest;
         return isAlreadyRunning ? unchanged : WithImage(spec, new ResolvedImage(name, newest));
+    }
+
+    // An image of unknown sources is taken to be of those that the client has now.
+    private static ServiceSpec WithInputHash(
+        ServiceSpec spec,
+        ServiceSpec? previous,
+        string upload,
+        PreparedStackDeployment request
+    )
+    {
+        if (spec.Build is null)
+            return spec;
+        var sent = request.BuildInputs.GetValueOrDefault(spec.Name);
+        var recorded = previous?.Container.BuiltImage == upload ? previous.Build?.InputHash : null;
+        var hash = request.BuiltImages.ContainsKey(spec.Name) ? sent ?? recorded : recorded ?? sent;
+        return spec with { Build = spec.Build with { InputHash = hash } };
     }
 
     private static ServiceSpec WithImage(ServiceSpec spec, ResolvedImage image) =>

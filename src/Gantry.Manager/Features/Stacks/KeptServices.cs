@@ -51,8 +51,6 @@ internal sealed class KeptServices(DeclaredStack deployed, StackSpec covered, bo
     {
         if (!isPartial)
             return null;
-        if (deployed.IsStopped && Specs is [_, ..])
-            return $"Stack '{covered.Name}' is stopped, and this deploy would also start {string.Join(", ", Names)}. Start it with 'gantry stack start {covered.Name}', or deploy all of it.";
         return (
             from spec in covered.Services
             from dependency in spec.DependsOn

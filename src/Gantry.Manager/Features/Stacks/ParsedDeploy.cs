@@ -7,8 +7,10 @@ namespace Gantry.Manager.Features.Stacks;
 /// <param name="Request">Completed with the stored files, if it keeps them.</param>
 /// <param name="Compose">Its stack has the name of the request, and normalized image names.</param>
 /// <param name="Base">The revision whose files have completed the request; null if it keeps none.</param>
+/// <param name="VariablesVersion">The <see cref="StackEnvironment.Version"/> that the files were read with.</param>
 internal sealed record ParsedDeploy(
     DeployRequest Request,
     ComposeReadOutcome.ParsedCompose Compose,
-    StackRevision? Base
+    StackRevision? Base,
+    int VariablesVersion
 );

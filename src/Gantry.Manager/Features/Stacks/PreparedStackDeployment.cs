@@ -56,6 +56,15 @@ internal sealed record PreparedStackDeployment(
     /// <summary>Ids of the images that the client built, by service.</summary>
     public IReadOnlyDictionary<string, string> BuiltImages { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
+    /// <inheritdoc cref="DeployRequest.BuildInputs"/>
+    public IReadOnlyDictionary<string, string> BuildInputs { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <inheritdoc cref="DeployRequest.UsesIgnoredOverride"/>
+    public bool? UsesIgnoredOverride { get; init; }
+
+    /// <inheritdoc cref="ParsedDeploy.VariablesVersion"/>
+    public int VariablesVersion { get; init; }
+
     /// <summary>The values of the stack's secrets and configs.</summary>
     public IReadOnlyList<EncryptedSecretValue> Secrets { get; init; } = [];
 

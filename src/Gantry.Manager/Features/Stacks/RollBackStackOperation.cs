@@ -1,4 +1,6 @@
+using System.Collections.ObjectModel;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Volumes;
@@ -19,7 +21,8 @@ namespace Gantry.Manager.Features.Stacks;
 internal sealed class RollBackStackOperation(
     ControlOperationExecutor executor,
     StackAdmissionChecks checks,
-    VolumeCopyInspector volumes
+    VolumeCopyInspector volumes,
+    DataKeyCipher cipher
 )
 {
     /// <param name="revision">
@@ -41,11 +44,48 @@ internal sealed class RollBackStackOperation(
             .. found.Where(volume => volume.Value is not { HasData: false }).Select(volume => $"{volume.Key}"),
         ];
         var report = await executor.RunAsync(
-            context => Apply(context, checks, new(name, revision, runsJobs, volumesWithData), condition, call.Caller),
+            context =>
+            {
+                var outcome = Apply(
+                    context,
+                    checks,
+                    new(name, revision, runsJobs, volumesWithData),
+                    condition,
+                    call.Caller
+                );
+                if (outcome is StackChangeOutcome.DeploymentStarted)
+                    RestoreVariables(context, name);
+                return outcome;
+            },
             call,
             ct
         );
         return report with { Warnings = report.Outcome.Warnings };
+    }
+
+    /// <summary>Undoes what the two revisions differ in. A variable that was stored since, and that no deploy has used, stays.</summary>
+    private void RestoreVariables(ChangeContext context, string name)
+    {
+        var (before, after) = (context.Tx.Base, context.Tx.State);
+        if (after.GetEnvironment(name).Version == 0)
+            return;
+
+        var undone = Read(before);
+        var restored = Read(after);
+        var variables = cipher.OpenVariables(after, name);
+        foreach (var variable in StoredVariableExtensions.ListDifferences(undone, restored))
+        {
+            if (restored.TryGetValue(variable, out var value))
+                variables[variable] = value;
+            else
+                variables.Remove(variable);
+        }
+
+        context.StoreVariables(cipher, name, variables);
+
+        IReadOnlyDictionary<string, string> Read(Snapshot state) =>
+            cipher.OpenBundle(state.FindNewestRevision(name)!).StoredVariables
+            ?? ReadOnlyDictionary<string, string>.Empty;
     }
 
     internal static StackChangeOutcome Apply(
@@ -106,6 +146,8 @@ internal sealed class RollBackStackOperation(
                 UpdatedAt = context.Now,
                 UpdatedBy = context.Actor.Name,
                 IsStopped = false,
+                IsDown = false,
+                StoppedServices = null,
             }
         );
         var deployment = context.Begin(DeploymentTrigger.Rollback, name, null, stack.Revision, to) with

@@ -105,7 +105,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
         foreach (var service in stack.Services.Where(s => s.Container.BuiltImage is null))
         {
             if (service.Build is { IsOnlySource: true })
-                yield return $"Service '{service.Name}' has 'build' but no 'image', and was not built: deploy with --build, or set the image to run.";
+                yield return $"Service '{service.Name}' has 'build' but no 'image', and was not built: deploy from its folder with a machine that has Docker, or set the image to run.";
             else if (service.Build is not null && service.Container.PullPolicy is PullPolicy.Build)
                 yield return $"Service '{service.Name}' has 'pull_policy: build', but was not built: deploy with --build, or remove the policy to pull its image from a registry.";
         }
@@ -179,7 +179,9 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
     private static IEnumerable<PortClaim> GetOtherClaims(Snapshot state, string stack, bool hidesOwners) =>
         from service in state.Services
         where !service.IsRemoved && service.Stack != stack
+        let isDown = state.FindStack(service.Stack) is { IsDown: true }
         from port in service.PublishedPorts.Concat(service.Spec.Container.HostPorts)
+        where !isDown || service.ChosenPorts.Values.Contains(port.Published)
         select new PortClaim(service.FullName, port) { IsOwnerHidden = hidesOwners };
 
     // A stack that was just deployed has no services and networks yet, only the claims in its record.

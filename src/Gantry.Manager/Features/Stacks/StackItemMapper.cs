@@ -85,7 +85,7 @@ internal static class StackItemMapper
         if (stack.IsRemoved)
             return "removing";
         if (stack.IsStopped)
-            return "stopped";
+            return stack.IsDown ? "down" : "stopped";
         if (newest is { State: DeploymentState.Running })
             return "updating";
         if (isCrashLooping)

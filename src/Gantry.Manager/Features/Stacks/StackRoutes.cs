@@ -22,7 +22,7 @@ internal sealed class StackRoutes(
     DeployStackOperation deployStack,
     RedeployStackOperation redeployStack,
     RemoveStackOperation removeStack,
-    StopStackOperation stopStack,
+    ControlOperationExecutor executor,
     RollBackStackOperation rollBackStack
 ) : IApiRoutes
 {
@@ -78,29 +78,32 @@ internal sealed class StackRoutes(
         );
         routes.MapChange(
             StackApi.Stop,
-            "Stops all tasks of a stack without removing the stack.",
+            "Stops the tasks of a stack without removing the stack.",
             request =>
-                stopStack.RunAsync(
-                    request.Http.GetRouteText("name"),
-                    stop: true,
-                    request.StackCondition,
-                    request.Context,
-                    request.Aborted
+                ChangeAsync(request, (context, name) =>
+                    StopStackOperation.Stop(context, name, GetServiceNames(request), request.StackCondition)
+                ),
+            ApiRouteTable.CreationHeaders,
+            ("services", "Only stops these services, separated by commas.")
+        );
+        routes.MapChange(
+            StackApi.TakeDown,
+            "Stops a stack, frees its ports and routes, and pauses its git source. Its volumes, secrets, variables and revisions stay.",
+            request =>
+                ChangeAsync(request, (context, name) =>
+                    StopStackOperation.TakeDown(context, name, request.StackCondition)
                 ),
             ApiRouteTable.CreationHeaders
         );
         routes.MapChange(
             StackApi.Start,
-            "Starts a stopped stack.",
+            "Starts a stack that is stopped or down.",
             request =>
-                stopStack.RunAsync(
-                    request.Http.GetRouteText("name"),
-                    stop: false,
-                    request.StackCondition,
-                    request.Context,
-                    request.Aborted
+                ChangeAsync(request, (context, name) =>
+                    StopStackOperation.Start(context, name, GetServiceNames(request), request.StackCondition)
                 ),
-            ApiRouteTable.CreationHeaders
+            ApiRouteTable.CreationHeaders,
+            ("services", "Only starts these services, separated by commas, and those that they depend on.")
         );
         routes.MapChange(
             StackApi.Redeploy,
@@ -173,6 +176,19 @@ internal sealed class StackRoutes(
             ("to", "Number of the newer revision (default: the current one).")
         );
     }
+
+    private static string[] GetServiceNames(MutatingApiRequest request) =>
+        request.Http.GetQueryText("services")?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? [];
+
+    private ValueTask<StackChangeReport> ChangeAsync(
+        MutatingApiRequest request,
+        Func<ChangeContext, string, StackChangeOutcome> apply
+    ) =>
+        executor.RunAsync(
+            context => apply(context, request.Http.GetRouteText("name")),
+            request.Context,
+            request.Aborted
+        );
 
     private Task<StackConfig> ReadConfigAsync(HttpContext http, CancellationToken ct)
     {

@@ -18,10 +18,11 @@ internal static class StacksFeature
             .AddSingleton<RemoveStackOperation>()
             .AddSingleton<RollBackStackOperation>()
             .AddSingleton<StackAdmissionChecks>()
-            .AddSingleton<StopStackOperation>()
             .AddSingleton<SopsDecryptor>()
             .AddSingleton<ComposeBundleSecretReader>()
             .AddSingleton<IStackDeployHook, CertificateRetryDeployHook>()
+            .AddSingleton<ChangeVariablesOperation>()
             .AddSingleton<IApiRoutes, StackKeyRoutes>()
+            .AddSingleton<IApiRoutes, StackVariableRoutes>()
             .AddSingleton<IApiRoutes, StackRoutes>();
 }

@@ -64,8 +64,11 @@ internal static class UnchangedDeployDetector
             return false;
         return specs.All(s =>
             present.TryGetValue(s.Name, out var service)
-            && service is { IsHalted: false, IsStopped: false }
-            && (service is { Overrides.IsEmpty: true, Rollback: null } || request.KeptServices.Contains(s.Name))
+            && !service.IsHalted
+            && (
+                service is { IsStopped: false, Overrides.IsEmpty: true, Rollback: null }
+                || request.KeptServices.Contains(s.Name)
+            )
         );
     }
 }

@@ -25,21 +25,13 @@ internal static class UploadedImageSelector
         ?? (CanKeepBuiltImage(state, previousSpec, spec, request) ? previousSpec?.Container.BuiltImage : null);
 
     /// <summary>
-    /// For a deploy that reuses stored files, keeps an uploaded image only if the service's image name is unchanged and
-    /// has not been resolved in a registry.
+    /// For a deploy that reuses stored files, keeps their uploaded image only if the service's image name is unchanged, has not
+    /// been resolved in a registry, and that upload has not failed.
     /// </summary>
-    public static DeployRequest WithoutRenamedImages(StackRevision? deployed, StackSpec stack, DeployRequest request)
+    public static DeployRequest WithoutOutdatedImages(Snapshot state, StackSpec stack, DeployRequest request)
     {
-        if (deployed is null)
-            return request;
-        var same = stack
-            .Services.Where(s =>
-                deployed.Services.Any(d =>
-                    d.Name == s.Name && d.Container.Image == s.Container.Image && d.Container.ImageDigest is null
-                )
-            )
-            .Select(s => s.Name)
-            .ToHashSet();
+        var deployed = state.FindNewestRevision(stack.Name)!.Services.ToDictionary(spec => spec.Name);
+        var same = stack.Services.Where(IsCurrent).Select(spec => spec.Name).ToHashSet();
         return request with
         {
             Bundle = request.Bundle with
@@ -48,6 +40,12 @@ internal static class UploadedImageSelector
                 LocalImages = FilterUnchanged(request.Bundle.LocalImages),
             },
         };
+
+        bool IsCurrent(ServiceSpec spec) =>
+            deployed.GetValueOrDefault(spec.Name)?.Container is { ImageDigest: null } last
+            && last.Image == spec.Container.Image
+            && InheritedImageFinder.FindOwnSpec(state, stack.Name, spec.Name, request.Origin)?.Container.BuiltImage
+                == last.BuiltImage;
 
         Dictionary<string, string> FilterUnchanged(IReadOnlyDictionary<string, string> images) =>
             images.Where(i => same.Contains(i.Key)).ToDictionary();

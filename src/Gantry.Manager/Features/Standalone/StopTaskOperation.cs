@@ -32,7 +32,7 @@ internal static class StopTaskOperation
                 $"Task {task.Name} ({task.Id}) has already ended, so it cannot be stopped. List the current tasks with 'gantry ps'."
             );
         if (own is not null)
-            StopStackOperation.Apply(change, own.Name, stop: true, StackEtagPrecondition.None);
+            StopStackOperation.Stop(change, own.Name, [], StackEtagPrecondition.None);
         return task.IsStopRequested ? task : Stop(change, task);
     }
 

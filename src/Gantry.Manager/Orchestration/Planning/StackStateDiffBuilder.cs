@@ -35,9 +35,13 @@ internal static class StackStateDiffBuilder
                     .OfType<PlannedServiceChange>()
                     .Select(c => c with { MissingImage = FindMissingImage(after, stack, c) }),
             ],
+            RemovedEndpoints = RemovedEndpointFinder.Find(stack, before, after) is [_, ..] removed ? removed : null,
+            ChangesVariables = GetVersion(before) != GetVersion(after),
             Networks = DiffNetworks(stack, before, after),
             Volumes = DiffVolumes(stack, before, after, removesVolumes),
         };
+
+        int GetVersion(Snapshot state) => state.FindByName<StackEnvironment>(stack)?.Version ?? 0;
     }
 
     /// <summary>A plan without changes.</summary>

@@ -232,6 +232,9 @@ internal static class ObjectTypeRegistry
         DescribeNamed<DnsProvider>(41, "DNS provider", ApiJsonContext.Default, provider => provider.Domain),
         DescribeNamed<StoredFileAnswers>(42, "file answers", ApiJsonContext.Default, answers => answers.Stack),
         DescribeNamed<RoundRobinCursor>(43, "round robin cursor", ModelJsonContext.Default, _ => RoundRobinCursor.Name),
+        DescribeNamed<StackEnvironment>(44, "stack environment", ApiJsonContext.Default, environment =>
+            environment.Stack
+        ),
     ];
 
     private static readonly ObjectTypeDescriptor?[] ByKind =

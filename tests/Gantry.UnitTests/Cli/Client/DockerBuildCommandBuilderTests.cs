@@ -165,6 +165,7 @@ public sealed class DockerBuildCommandBuilderTests
                 )
             );
 
-        Assert.Equal([], unsaid.Select(p => p.Name));
+        // The hash is no key of the file.
+        Assert.Equal([nameof(BuildSpec.InputHash)], unsaid.Select(p => p.Name));
     }
 }

@@ -52,7 +52,8 @@ public sealed class CommandTests
     [InlineData("node uncordon n1 --dry-run", "POST /v1/nodes/n1/update?dryRun=true", "\"availability\":\"active\"")]
     [InlineData("node ps n1", "GET /v1/tasks?node=n1&previous=true")]
     [InlineData("service ps web", "GET /v1/tasks?service=web&previous=true")]
-    [InlineData("ps", "GET /v1/tasks")]
+    [InlineData("task ls", "GET /v1/tasks")]
+    [InlineData("ps -p shop", "GET /v1/tasks?stack=shop")]
     [InlineData("node ps n1 --all", "GET /v1/tasks?node=n1&all=true")]
     [InlineData("node top", "GET /v1/nodes")]
     [InlineData("node rm n1", "DELETE /v1/nodes/n1")]
@@ -104,7 +105,7 @@ public sealed class CommandTests
     )]
     [InlineData("top --service web", "GET /v1/usage/tasks?service=web")]
     [InlineData("top shop", "GET /v1/usage/tasks?stack=shop")]
-    [InlineData("ps --node n1", "GET /v1/tasks?node=n1")]
+    [InlineData("ps -p shop --node n1", "GET /v1/tasks?stack=shop&node=n1")]
     public async Task Each_command_line_sends_the_expected_request(string line, string call, string body = "")
     {
         await using var server = new ScriptedServer();
@@ -112,7 +113,7 @@ public sealed class CommandTests
 
         await new CliRun(server).RunAsync(line.Split(' '));
 
-        var request = Assert.Single(server.Requests);
+        var request = Assert.Single(server.Requests, sent => sent.Call != "GET /v1/stacks/shop/inputs");
         Assert.Equal(call, request.Call);
         Assert.Contains(body, request.Body);
     }

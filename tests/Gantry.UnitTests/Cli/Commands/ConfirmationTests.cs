@@ -61,7 +61,7 @@ public sealed class ConfirmationTests
             ["NO_COLOR"] = "1",
         }.RunAsync("deploy", "shop", "--detach");
 
-        Assert.Equal("warning: db is down too\n", result.Error);
+        Assert.Equal("Stack shop on this machine, from compose.yaml\nwarning: db is down too\n", result.Error);
     }
 
     [Fact]
@@ -117,6 +117,9 @@ public sealed class ConfirmationTests
         var reported = await new CliRun(server).RunAsync("deploy", "shop", "--yes", "--detach");
 
         Assert.Contains("  ! a.yaml:1:3: not so\n      1 | a: b\n        |    ^\nPlan: ", requested.Out);
-        Assert.Equal("warning: a.yaml:1:3: not so\n    1 | a: b\n      |    ^\n", reported.Error);
+        Assert.Equal(
+            "Stack shop on this machine, from compose.yaml\nwarning: a.yaml:1:3: not so\n    1 | a: b\n      |    ^\n",
+            reported.Error
+        );
     }
 }

@@ -109,8 +109,8 @@ public sealed class WatchOptionTests
 
         var drawn = result.Out.Split("\e[H\e[2J\e[3J");
         Assert.Equal(3, drawn.Length);
-        Assert.Contains("1/3     running", drawn[1]);
-        Assert.Contains("3/3     succeeded", drawn[2]);
+        Assert.Matches("1/3 +running", drawn[1]);
+        Assert.Matches("3/3 +succeeded", drawn[2]);
         Assert.DoesNotContain("running", drawn[2]);
     }
 

@@ -59,7 +59,7 @@ public sealed class LabelFilterTests : IAsyncLifetime
     [InlineData("stack ls", CreateService)]
     [InlineData("service ls", CreateService)]
     [InlineData("stack services app", CreateService)]
-    [InlineData("ps", CreateService)]
+    [InlineData("ps app", CreateService)]
     [InlineData("job ls", Deploy, "job")]
     [InlineData("cron ls", Deploy, "job")]
     [InlineData("ingress routes", Deploy, "route")]

@@ -84,7 +84,7 @@ public sealed class ReadOutputTests
         Assert.Equal(
             """
             Running 8 seconds ago (overridden)::replicas 3 (file: 1)
-            Shutdown 9 seconds ago:The health check failed: refused. Stopped with exit code 14…:
+            Shutdown 9 seconds ago:The health check failed: refused. Stopped with exit code 143.:
 
             """,
             result.Out

@@ -77,9 +77,9 @@ internal static class ServiceExplainer
             );
         if (service.IsStopped)
             return (
-                CreateExplanation(service, "stopped", "The stack of this service was stopped.") with
+                CreateExplanation(service, "stopped", "The service or its stack was stopped.") with
                 {
-                    Fix = $"Start the stack: gantry stack start {service.Stack}",
+                    Fix = $"Start it: gantry stack start {service.Stack}",
                 },
                 null
             );

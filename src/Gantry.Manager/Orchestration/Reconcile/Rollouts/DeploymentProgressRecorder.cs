@@ -162,10 +162,18 @@ internal static class DeploymentProgressRecorder
                 ),
         ];
 
-    private static bool IsLeftOut(Snapshot state, Deployment deployment, Service service) =>
-        deployment.Kind == DeploymentTrigger.Deploy
-        && service.UpdatedAt < deployment.CreatedAt
-        && state.FindStackRevision(deployment.Stack, deployment.ToRevision)?.LeavesAlone(service) is true;
+    private static bool IsLeftOut(Snapshot state, Deployment deployment, Service service)
+    {
+        var isUntouched = service.UpdatedAt < deployment.CreatedAt;
+        var shouldStop = state.FindStack(service.Stack)?.Stops(service.Name) is true;
+        if (deployment.Kind == DeploymentTrigger.Stop)
+            return !shouldStop;
+        if (deployment.Kind == DeploymentTrigger.Start)
+            return shouldStop || (isUntouched && !service.IsStopped);
+        return deployment.Kind == DeploymentTrigger.Deploy
+            && isUntouched
+            && state.FindStackRevision(deployment.Stack, deployment.ToRevision)?.LeavesAlone(service) is true;
+    }
 
     private static bool HasNews(Deployment before, Deployment after) =>
         !after.Services.SequenceEqual(before.Services)

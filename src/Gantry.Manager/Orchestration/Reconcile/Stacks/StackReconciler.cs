@@ -56,13 +56,13 @@ internal static class StackReconciler
         var touched = new List<ServiceId>();
         var changing = context
             .Tx.State.GetServices(stack.Name)
-            .Where(s => s.IsStopped != stack.IsStopped && !s.IsRemoved)
+            .Where(s => s.IsStopped != stack.Stops(s.Name) && !s.IsRemoved)
             .ToList();
         foreach (var service in stack.IsStopped ? GetNextToStop(context.Tx.State, stack, changing) : changing)
         {
             if (context.Tx.IsFull)
                 return touched;
-            context.Tx.Put(service with { IsStopped = stack.IsStopped, UpdatedAt = context.Now });
+            context.Tx.Put(service with { IsStopped = stack.Stops(service.Name), UpdatedAt = context.Now });
             touched.Add(service.Id);
         }
 
@@ -232,7 +232,7 @@ internal static class StackReconciler
                 FileSpec = spec,
                 Overrides = ServiceOverrides.None,
                 AutoscaledReplicas = service.Revision > 0 ? spec.Autoscale?.Clamp(service.Spec.Replicas) : null,
-                IsStopped = stack.IsStopped,
+                IsStopped = stack.Stops(spec.Name),
                 IsRemoved = false,
                 HaltedRevision = null,
                 HaltReason = null,
@@ -292,6 +292,10 @@ internal static class StackReconciler
             tx.Remove(secret);
         foreach (var login in tx.State.GetAll<StoredRegistryLogin>().Where(l => l.Stack == stack.Name).ToList())
             tx.Remove(login);
+
+        // Kept volumes may be useless without their passwords.
+        if (stack.RemovesVolumes && tx.State.FindByName<StackEnvironment>(stack.Name) is { } environment)
+            tx.Remove(environment);
         tx.Remove(stack);
         tx.AddEvent(
             new ClusterEvent(context.Now, EventType.StackRemoved, $"Stack {stack.Name} was removed.")

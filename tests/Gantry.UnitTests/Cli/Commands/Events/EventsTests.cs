@@ -61,12 +61,12 @@ public sealed class EventsTests
     {
         await using var server = new ScriptedServer();
         server.Json(
-            "GET /v1/events/verification",
+            "GET /v1/audit/verification",
             new EventIntegrityReport(12, Canned.Now, Canned.Now.AddMinutes(1), []),
             ApiJsonContext.Default.EventIntegrityReport
         );
 
-        var result = await new CliRun(server).RunAsync("event", "verify");
+        var result = await new CliRun(server).RunAsync("audit", "verify");
 
         Assert.Equal(0, result.ExitCode);
         Assert.StartsWith("All 12 events from ", result.Out, StringComparison.Ordinal);
@@ -88,17 +88,17 @@ public sealed class EventsTests
                 : null,
         };
         server.Json(
-            "GET /v1/events/verification",
+            "GET /v1/audit/verification",
             new EventIntegrityReport(12, Canned.Now, Canned.Now, [problem]),
             ApiJsonContext.Default.EventIntegrityReport
         );
 
-        var result = await new CliRun(server).RunAsync("events", "verify");
+        var result = await new CliRun(server).RunAsync("audit", "verify");
 
         Assert.Equal(1, result.ExitCode);
         Assert.Contains(line, result.Error, StringComparison.Ordinal);
         Assert.Contains("stack.deployed (It happened) and ", result.Error, StringComparison.Ordinal);
-        Assert.Equal(1, (await new CliRun(server).RunAsync("events", "verify", "-o", "json")).ExitCode);
+        Assert.Equal(1, (await new CliRun(server).RunAsync("audit", "verify", "-o", "json")).ExitCode);
     }
 
     private static EventItem Event(string type, string stack) =>

@@ -9,6 +9,7 @@ namespace Gantry.UnitTests.Cli.Commands.Stacks;
 
 public sealed class DeployTests
 {
+    private const string FirstLine = "Stack shop on this machine, from compose.yaml\n";
     private const string Put = "PUT /v1/stacks/shop";
     private const string DryRun = "PUT /v1/stacks/shop?dryRun=true";
     private const string Watch = "GET /v1/deployments/dddddddddddddddd";
@@ -35,7 +36,7 @@ public sealed class DeployTests
             """,
             result.Out
         );
-        Assert.Equal((0, ""), (result.ExitCode, result.Error));
+        Assert.Equal((0, FirstLine), (result.ExitCode, result.Error));
     }
 
     [Theory]
@@ -53,7 +54,7 @@ public sealed class DeployTests
 
         var result = await new CliRun(server).RunAsync("deploy", "shop");
 
-        Assert.StartsWith($"warning: {LeftOut}\n", result.Error, StringComparison.Ordinal);
+        Assert.StartsWith($"{FirstLine}warning: {LeftOut}\n", result.Error, StringComparison.Ordinal);
         Assert.Single(result.Error.Split('\n'), line => line.StartsWith("warning: ", StringComparison.Ordinal));
         Assert.Equal(exitCode, result.ExitCode);
     }
@@ -89,8 +90,11 @@ public sealed class DeployTests
 
         var result = await run.RunAsync("deploy", "shop");
 
-        Assert.Equal((0, ""), (result.ExitCode, result.Error));
-        Assert.Equal("1.1", Assert.Single(server.Requests.Skip(3)).Headers["Last-Event-ID"]);
+        Assert.Equal((0, FirstLine), (result.ExitCode, result.Error));
+        Assert.Equal(
+            "1.1",
+            Assert.Single(server.Requests.Where(r => r.Call == Watch).Skip(1)).Headers["Last-Event-ID"]
+        );
     }
 
     [Fact]
@@ -106,6 +110,7 @@ public sealed class DeployTests
 
         Assert.Equal(
             """
+            Stack shop on this machine, from compose.yaml
             shop_web: exit code 1
             hint: Run gantry explain shop_web to see why, and gantry deployment inspect dddddddd for every failed task.
             error: Deployment of shop failed: web.1 ended.
@@ -164,7 +169,7 @@ public sealed class DeployTests
         var result = await running;
 
         Assert.Equal(
-            (130, "The deployment continues. Follow it with: gantry deployment watch dddddddd\n"),
+            (130, $"{FirstLine}The deployment continues. Follow it with: gantry deployment watch dddddddd\n"),
             (result.ExitCode, result.Error)
         );
     }
@@ -178,23 +183,25 @@ public sealed class DeployTests
 
         Assert.Equal((2, ""), (result.ExitCode, result.Out));
         Assert.Equal(
-            "error: This deploy removes old. Cannot ask for confirmation without a terminal.\nhint: Confirm with --yes, or keep the services with --prune=false.\n",
+            $"{FirstLine}error: This deploy removes old. Cannot ask for confirmation without a terminal.\nhint: Confirm with --yes, or keep the services with --prune=false.\n",
             result.Error
         );
         Assert.DoesNotContain(server.Requests, r => r.Call == Put);
     }
 
     [Theory]
-    [InlineData("y\n", 0, true)]
-    [InlineData("n\n", 1, false)]
-    [InlineData("", 1, false)]
-    public async Task A_deploy_that_replaces_tasks_asks_for_confirmation_on_a_terminal(
+    [InlineData(PlannedChangeType.Remove, "y\n", 0, true)]
+    [InlineData(PlannedChangeType.Remove, "n\n", 1, false)]
+    [InlineData(PlannedChangeType.Remove, "", 1, false)]
+    [InlineData(PlannedChangeType.Replace, "", 0, true)]
+    public async Task A_removal_asks_for_confirmation_on_a_terminal_and_an_ordinary_update_does_not(
+        PlannedChangeType change,
         string typed,
         int code,
         bool isSent
     )
     {
-        await using var server = await ServerAsync(Canned.Change(PlannedChangeType.Replace));
+        await using var server = await ServerAsync(Canned.Change(change));
         server.Events(Watch, Canned.ChangeEvent(Canned.Progress(DeploymentState.Succeeded, 3), 1));
 
         var result = await new CliRun(server) { IsTerminal = true, Input = typed }.RunAsync("deploy", "shop");
@@ -222,7 +229,12 @@ public sealed class DeployTests
 
         await new CliRun(server).RunAsync("deploy", "--prune=false", "shop", "--yes");
 
-        Assert.False(JsonDocument.Parse(server.Requests[0].Body).RootElement.GetProperty("prune").GetBoolean());
+        Assert.False(
+            JsonDocument
+                .Parse(server.Requests.Single(r => r.Call == Put).Body)
+                .RootElement.GetProperty("prune")
+                .GetBoolean()
+        );
     }
 
     [Theory]

@@ -58,7 +58,7 @@ public sealed class ExecTests
 
         Assert.Equal((137, "out\n", "err\n"), (result.ExitCode, result.Out, result.Error));
         Assert.Equal(["ls", "-la", "--help"], execRequest!.Command);
-        Assert.Equal(("root", false, false), (execRequest.User, execRequest.Tty, execRequest.Stdin));
+        Assert.Equal(("root", true, true), (execRequest.User, execRequest.Tty, execRequest.Stdin));
     }
 
     [Theory]

@@ -27,7 +27,7 @@ public sealed class PlannedServiceChangeTests
     public async Task A_scaling_of_a_stopped_stack_records_the_replicas_that_were_asked_for()
     {
         await using var rig = await CreateDeployedRigAsync();
-        await rig.ApplyAsync(c => StopStackOperation.Apply(c, "shop", stop: true, StackEtagPrecondition.None));
+        await rig.ApplyAsync(c => StopStackOperation.Stop(c, "shop", [], StackEtagPrecondition.None));
 
         var scaled = Assert.IsType<StackChangeOutcome.DeploymentStarted>(await ScaleAsync(rig, 3));
 

@@ -143,7 +143,7 @@ public sealed class DeployStackOperationTests
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()));
-        await rig.ApplyAsync(c => StopStackOperation.Apply(c, "shop", stop: true, StackEtagPrecondition.None));
+        await rig.ApplyAsync(c => StopStackOperation.Stop(c, "shop", [], StackEtagPrecondition.None));
         Assert.True(rig.Service("web").IsStopped);
 
         Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web())));

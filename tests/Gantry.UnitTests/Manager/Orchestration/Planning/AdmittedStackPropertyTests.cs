@@ -159,7 +159,12 @@ public sealed class AdmittedStackPropertyTests
         return random.Next(12) switch
         {
             0 => ($"remove {stack}", RemoveStackOperation.Apply(context, stack, volumes: false, any)),
-            1 => ($"stop {stack}: {flag}", StopStackOperation.Apply(context, stack, flag, any)),
+            1 => (
+                $"stop {stack}: {flag}",
+                flag
+                    ? StopStackOperation.Stop(context, stack, [], any)
+                    : StopStackOperation.Start(context, stack, [], any)
+            ),
             2 => (
                 $"roll back {stack}",
                 RollBackStackOperation.Apply(

@@ -179,7 +179,11 @@ public sealed class SmallTransactionTests : IAsyncLifetime
         );
 
     private Task StopAsync(bool stop) =>
-        ApplyAsync(context => StopStackOperation.Apply(context, "shop", stop, StackEtagPrecondition.None));
+        ApplyAsync(context =>
+            stop
+                ? StopStackOperation.Stop(context, "shop", [], StackEtagPrecondition.None)
+                : StopStackOperation.Start(context, "shop", [], StackEtagPrecondition.None)
+        );
 
     private async Task ApplyAsync(Func<ChangeContext, StackChangeOutcome> apply)
     {

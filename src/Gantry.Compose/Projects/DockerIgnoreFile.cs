@@ -1,20 +1,25 @@
 using System.IO.Enumeration;
+using System.Text.RegularExpressions;
 using Gantry.Host.Files;
 
-namespace Gantry.Manager.Features.Sources;
+namespace Gantry.Compose.Projects;
 
 /// <summary>
 /// The patterns of a <c>.dockerignore</c> file, without character classes.
 /// source: https://docs.docker.com/build/concepts/context/#dockerignore-files
 /// </summary>
-internal sealed class DockerIgnoreFile(IEnumerable<string> lines)
+internal sealed partial class DockerIgnoreFile(IEnumerable<string> lines)
 {
     private const int MaxBytes = 16 << 10;
 
     private readonly List<(bool Excludes, string[] Names)> _patterns =
     [
         .. from line in lines.Select(line => line.Trim())
-        let names = line.TrimStart('!').Split('/').Where(name => name is not ("" or ".")).ToArray()
+        let names = (line is ['!', ..] ? WidenClasses(line) : line)
+            .TrimStart('!')
+            .Split('/')
+            .Where(name => name is not ("" or "."))
+            .ToArray()
         where names.Length > 0 && line[0] != '#'
         select (line[0] != '!', names),
     ];
@@ -33,6 +38,23 @@ internal sealed class DockerIgnoreFile(IEnumerable<string> lines)
         var names = path.Split('/');
         return _patterns.FindLast(pattern => Matches(pattern.Names, names)).Excludes;
     }
+
+    /// <summary>Whether nothing in this folder can count, so that it need not be read.</summary>
+    public bool ExcludesAllOf(string folder) =>
+        Excludes(folder)
+        && _patterns.TrueForAll(pattern => pattern.Excludes || !MayReach(pattern.Names, folder.Split('/')));
+
+    private static bool MayReach(string[] pattern, string[] folder) =>
+        pattern.Contains("**")
+        || pattern
+            .Zip(folder)
+            .All(pair => FileSystemName.MatchesSimpleExpression(pair.First, pair.Second, ignoreCase: false));
+
+    // An exception must never match less than it does for Docker.
+    private static string WidenClasses(string line) => CharacterClass().Replace(line, "?");
+
+    [GeneratedRegex(@"\[[^\]/]+\]")]
+    private static partial Regex CharacterClass();
 
     // A pattern that matches a folder matches all that is in it. After a mismatch, the last ** takes one more folder.
     private static bool Matches(string[] pattern, string[] names)

@@ -1,0 +1,31 @@
+using System.CommandLine;
+using Gantry.Cli.Output;
+
+namespace Gantry.Cli.Commands.Stacks;
+
+/// <summary><c>--build</c> and <c>--no-build</c>.</summary>
+internal sealed class BuildOptions
+{
+    private readonly Option<bool> _always = new("--build")
+    {
+        Description =
+            "Build all services that have `build:`, with Docker on this machine. By default, those are built whose sources have changed",
+    };
+
+    private readonly Option<bool> _never = new("--no-build")
+    {
+        Description = "Build nothing. Services keep the image that they run",
+    };
+
+    public Option[] All => [_always, _never];
+
+    /// <exception cref="CliException">Both were given.</exception>
+    public BuildMode GetMode(CommandContext context) =>
+        (context.Get(_always), context.Get(_never)) switch
+        {
+            (true, true) => throw CliException.CreateUsageError("--build cannot be used with --no-build."),
+            (true, false) => BuildMode.Always,
+            (false, true) => BuildMode.Never,
+            (false, false) => BuildMode.IfChanged,
+        };
+}

@@ -1,0 +1,158 @@
+using System.CommandLine;
+using Gantry.Cli.Commands.Cluster;
+using Gantry.Cli.Commands.Deployments;
+using Gantry.Cli.Commands.Projects;
+using Gantry.Cli.Output;
+using Gantry.Cli.Output.Progress;
+using Gantry.Client.Routes;
+using Gantry.Model.Api;
+using Gantry.Model.Conditions;
+using Gantry.Model.Deployments;
+
+namespace Gantry.Cli.Commands.Stacks;
+
+/// <summary><c>gantry status</c></summary>
+internal sealed class StatusCommand(CommandContext context)
+{
+    private Printer Printer => context.Printer;
+
+    public static Command Create(SharedArguments shared)
+    {
+        var stack = SharedArguments.ToOptional(
+            shared.CreateStackArgument(),
+            "Stack name (default: the project, or all stacks outside a project)"
+        );
+        var all = new Option<bool>("--all", "-a") { Description = "Show all stacks, also in a project" };
+        return new Command("status", "Show services, URLs, the last release and backup, and problems")
+            .With(stack, all, shared.Common.Project.Name, shared.Common.Output, shared.Common.Format)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var format = context.GetDocumentFormat();
+                var target = context.Get(all)
+                    ? null
+                    : await new ProjectLocator(context, isChange: false).FindAsync(context.Get(stack), ct);
+                context = target?.Context ?? context;
+                var request = StackApi.GetStatus.WithQuery("stack", target?.Stack);
+                var report =
+                    target is { Project: not null } && context.Get(stack) is null
+                        ? await context.Api.FindAsync(request, ct) ?? throw target.CreateNotDeployedError()
+                        : await context.Api.CallAsync(request, ct);
+                var view = new StatusCommand(context);
+                context.PrintDocument(
+                    format,
+                    report,
+                    target?.Stack ?? "",
+                    static () => ApiJsonContext.Default.StatusReport,
+                    target is null ? view.PrintAll : view.PrintOne
+                );
+                return ExitCode.Ok;
+            });
+    }
+
+    private static string FormatVersion(ServiceStatus service) =>
+        service.BuiltImage is { } id ? $"build {id["sha256:".Length..][..12]}" : service.Image;
+
+    private void PrintOne(StatusReport report)
+    {
+        var stack = report.Stacks[0];
+        Print($"Stack {stack.Stack} on {context.Target.GetDisplayName()}: {stack.State}");
+        Printer.WriteLine();
+        var table = new TextTable(["SERVICE", "STATE", "REPLICAS", "VERSION", "URL"]);
+        foreach (var service in stack.Services)
+        {
+            var addresses = ServiceAddressFormatter.List(service, context.Api);
+            table.Add([
+                service.Name,
+                service.State,
+                $"{service.InService}/{service.Wanted}",
+                FormatVersion(service),
+                addresses.FirstOrDefault() ?? "",
+            ]);
+            foreach (var address in addresses.Skip(1))
+                table.Add(["", "", "", "", address]);
+        }
+
+        Printer.WriteTable(table);
+        Printer.WriteLine();
+        if (stack.LastRelease is { } release)
+            Print(
+                $"Last release: revision {release.Revision} by {release.CreatedBy}, {FormatRelease(release)}{(release.Message is { } message ? $": {message}" : "")}"
+            );
+        Print($"Last backup: {FormatBackup(stack)}");
+        if (stack.VolumesWithoutBackup is [_, ..] volumes)
+            Print($"No backup of {string.Join(", ", volumes)}. To schedule one, add x-gantry.backup to the service.");
+        PrintProblems(report.Conditions);
+    }
+
+    private void PrintAll(StatusReport report)
+    {
+        if (report.Stacks is [])
+            Print(
+                $"There are no stacks on {context.Target.GetDisplayName()}. To deploy one, run 'gantry up' in the folder of a compose file."
+            );
+        else
+            PrintStacks(report.Stacks);
+        PrintProblems(report.Conditions);
+    }
+
+    private void PrintStacks(IReadOnlyList<StackStatus> stacks)
+    {
+        var table = new TextTable(["STACK", "STATE", "REPLICAS", "RELEASE", "BACKUP", "URL"])
+        {
+            OptionalColumns = ["REPLICAS"],
+        };
+        foreach (var stack in stacks)
+        {
+            table.Add([
+                stack.Stack,
+                stack.State,
+                $"{stack.Services.Sum(service => service.InService)}/{stack.Services.Sum(service => service.Wanted)}",
+                stack.LastRelease is { } release ? FormatRelease(release) : "",
+                FormatBackup(stack),
+                stack
+                    .Services.OrderBy(service => service.Urls.Count == 0)
+                    .SelectMany(service => ServiceAddressFormatter.List(service, context.Api))
+                    .FirstOrDefault()
+                    ?? "",
+            ]);
+        }
+
+        Printer.WriteTable(table);
+    }
+
+    private void PrintProblems(IReadOnlyList<Condition> conditions)
+    {
+        if (conditions is [])
+            return;
+        Printer.WriteLine();
+        Printer.WriteLine("Problems:");
+        foreach (var condition in conditions)
+        {
+            Print($"{ConditionsCommand.FormatSubject(condition)}: {condition.Message}", indent: "  ");
+            Print(condition.Fix, indent: "    ");
+        }
+    }
+
+    private string FormatRelease(StackRevisionItem release)
+    {
+        var age = FormatAgo(release.CreatedAt);
+        return release.State is null or DeploymentState.Succeeded
+            ? age
+            : $"{age}, {DeploymentStateFormatter.FormatState(release.State.Value)}";
+    }
+
+    private string FormatBackup(StackStatus stack) => stack.BackedUpAt is { } at ? FormatAgo(at) : "none";
+
+    private string FormatAgo(DateTimeOffset at) => AgeFormatter.FormatAgo(context.Time.GetUtcNow(), at);
+
+    private void Print(string text, string indent = "")
+    {
+        foreach (
+            var line in TextWrapper.Wrap(
+                TerminalTextSanitizer.Sanitize(text),
+                Math.Max(1, (Printer.Width ?? int.MaxValue) - indent.Length)
+            )
+        )
+            Printer.WriteLine(indent + line);
+    }
+}

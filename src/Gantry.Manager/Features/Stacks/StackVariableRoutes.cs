@@ -1,0 +1,33 @@
+using Gantry.Client.Routes;
+using Gantry.Manager.Changes;
+using Gantry.Manager.Transport;
+
+namespace Gantry.Manager.Features.Stacks;
+
+/// <summary>The API routes for what the cluster keeps in place of a stack's local files.</summary>
+internal sealed class StackVariableRoutes(DeployReader reader, ChangeVariablesOperation changeVariables) : IApiRoutes
+{
+    public void Map(ApiRouteTable routes)
+    {
+        routes.MapRead(
+            AccessLevel.Write,
+            StackScopedRoleAccess.None,
+            StackApi.GetInputs,
+            "Returns the stored variables of a stack, and what a client needs to decide which images to build. The stack need not exist.",
+            (http, _) => Task.FromResult(reader.GetInputs(http.GetRouteText("name")))
+        );
+        routes.MapChange(
+            StackApi.ChangeVariables,
+            "Sets or removes stored variables, and deploys the stack's stored files with them. The stack need not exist.",
+            request =>
+                changeVariables.RunAsync(
+                    request.Http.GetRouteText("name"),
+                    request.ReadBody(),
+                    request.StackCondition,
+                    request.Context,
+                    request.Aborted
+                ),
+            ApiRouteTable.CreationHeaders
+        );
+    }
+}

@@ -1,0 +1,79 @@
+using Gantry.Manager.Features.Services;
+using Gantry.Manager.Features.Stacks;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Certificates;
+using Gantry.Model.Ingress;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Manager.Features.Status;
+
+/// <summary>Summarizes a stack. Pure.</summary>
+internal static class StackStatusMapper
+{
+    public static StackStatus ToStatus(
+        Snapshot state,
+        Stack stack,
+        IReadOnlyList<VolumeItem> volumes,
+        DateTimeOffset now
+    )
+    {
+        var services = state
+            .GetServices(stack.Name)
+            .Where(service => service.OneOffOf is null && !PreDeployJob.Matches(service.FileSpec));
+        return new StackStatus(
+            stack.Name,
+            StackItemMapper.ToItem(state, stack).State,
+            [.. services.Select(service => ToStatus(state, service, now))],
+            StackItemMapper.ListRevisions(state, stack.Name).FirstOrDefault(),
+            volumes.SelectMany(volume => (DateTimeOffset?[])[volume.BackedUpAt, volume.DumpedAt]).Max(),
+            [.. volumes.Where(volume => volume.LacksBackup).Select(volume => volume.Name)]
+        );
+    }
+
+    private static ServiceStatus ToStatus(Snapshot state, Service service, DateTimeOffset now)
+    {
+        var item = ServiceItemMapper.ToItem(state, service);
+        var urls =
+            from route in service.Spec.Ingress
+            from host in route.Hosts.DefaultIfEmpty()
+            from path in route.Paths.DefaultIfEmpty("/")
+            select new ServiceUrl(host, IngressRoute.ToPrefix(path), GetCertificateState(state, route.Tls, host, now));
+        return new ServiceStatus(
+            item.Name,
+            item.State,
+            item.InService,
+            item.Wanted,
+            item.Image,
+            service.Container.BuiltImage,
+            item.Ports,
+            [.. urls]
+        );
+    }
+
+    private static string? GetCertificateState(Snapshot state, string? tls, string? host, DateTimeOffset now)
+    {
+        if (tls is null)
+            return null;
+        if (tls == IngressTlsKeywords.Internal)
+            return "internal";
+
+        var certificate =
+            tls == IngressTlsKeywords.Auto ? FindAcmeCertificate(state, host ?? "") : state.FindCertificate(tls);
+        if (certificate is not { Version: > 0 })
+            return certificate?.Problem is null ? "pending" : "failed";
+        if (certificate.ValidUntil <= now)
+            return "expired";
+        return certificate.Directory is { } issuer && AcmeDirectories.IsStaging(issuer) ? "staging" : "valid";
+    }
+
+    private static StoredIngressCertificate? FindAcmeCertificate(Snapshot state, string host)
+    {
+        var own = state.FindCertificate(GeneratedIngressCertificateNames.GetAcmeName(host));
+        var wildcard = state.FindCertificate(
+            GeneratedIngressCertificateNames.GetAcmeName(GeneratedIngressCertificateNames.GetWildcard(host))
+        );
+        return own is not { Version: > 0 } && wildcard is { Version: > 0 } ? wildcard : own;
+    }
+}

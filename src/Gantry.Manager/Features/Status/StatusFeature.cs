@@ -1,0 +1,11 @@
+using Gantry.Manager.Transport;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gantry.Manager.Features.Status;
+
+/// <summary>Registers the route of this folder.</summary>
+internal static class StatusFeature
+{
+    public static IServiceCollection AddStatus(this IServiceCollection services) =>
+        services.AddSingleton<IApiRoutes, StatusRoutes>();
+}

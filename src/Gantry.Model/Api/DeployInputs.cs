@@ -1,0 +1,18 @@
+namespace Gantry.Model.Api;
+
+/// <summary>What the cluster contributes to the next deploy of a stack. A client needs it to read the files, and to build.</summary>
+/// <param name="Variables">The stored variables, with their values.</param>
+/// <param name="Builds">The services that would keep an image that a client has built.</param>
+/// <param name="Architectures">Those of the nodes, for example <c>amd64</c>.</param>
+/// <param name="UsesIgnoredOverride">Whether an override file that is not in git belongs to the stack; null until that is known.</param>
+public sealed record DeployInputs(
+    IReadOnlyDictionary<string, string> Variables,
+    IReadOnlyList<DeployedBuild> Builds,
+    IReadOnlyList<string> Architectures,
+    bool? UsesIgnoredOverride
+);
+
+/// <summary>The built image of a service's last version that has not failed.</summary>
+/// <param name="Image">Its name in the compose file.</param>
+/// <param name="InputHash">See <see cref="Services.BuildSpec.InputHash"/>.</param>
+public sealed record DeployedBuild(string Service, string Image, string? InputHash);

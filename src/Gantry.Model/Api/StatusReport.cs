@@ -1,0 +1,43 @@
+using Gantry.Model.Conditions;
+
+namespace Gantry.Model.Api;
+
+/// <summary>What a user wants to know first about stacks.</summary>
+/// <param name="Conditions">What is wrong with these stacks, or with the cluster that they run on.</param>
+public sealed record StatusReport(IReadOnlyList<StackStatus> Stacks, IReadOnlyList<Condition> Conditions);
+
+/// <summary>One stack of a <see cref="StatusReport"/>.</summary>
+/// <param name="State">See <see cref="StackItem"/>.</param>
+/// <param name="LastRelease">Null if the stack has no revision yet.</param>
+/// <param name="BackedUpAt">When the newest backup of one of its volumes began; null if there is none.</param>
+/// <param name="VolumesWithoutBackup">The volumes that have files which no backup has.</param>
+public sealed record StackStatus(
+    string Stack,
+    string State,
+    IReadOnlyList<ServiceStatus> Services,
+    StackRevisionItem? LastRelease,
+    DateTimeOffset? BackedUpAt,
+    IReadOnlyList<string> VolumesWithoutBackup
+);
+
+/// <summary>One service of a <see cref="StackStatus"/>. See <see cref="ServiceItem"/> for the members of the same names.</summary>
+/// <param name="BuiltImage">The ID of its image if a client has built or sent that; otherwise null.</param>
+public sealed record ServiceStatus(
+    string Name,
+    string State,
+    int InService,
+    int Wanted,
+    string Image,
+    string? BuiltImage,
+    IReadOnlyList<string> Ports,
+    IReadOnlyList<ServiceUrl> Urls
+);
+
+/// <summary>Where the ingress serves a service.</summary>
+/// <param name="Hostname">Null for every host.</param>
+/// <param name="Path">Empty for every path.</param>
+/// <param name="Certificate">
+/// Null without TLS. Otherwise <c>valid</c>, <c>pending</c>, <c>failed</c>, <c>expired</c>, <c>staging</c>, or <c>internal</c>: of the
+/// cluster's own CA.
+/// </param>
+public sealed record ServiceUrl(string? Hostname, string Path, string? Certificate);

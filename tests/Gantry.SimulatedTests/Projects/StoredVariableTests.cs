@@ -1,0 +1,104 @@
+using Gantry.Cli.Output;
+using Gantry.SimulatedTests.Simulation;
+
+namespace Gantry.SimulatedTests.Projects;
+
+/// <summary>The variables that <c>gantry env</c> keeps for a stack.</summary>
+public sealed class StoredVariableTests
+{
+    private const string Shop =
+        "{name: shop, services: {web: {image: 'sim:runs', environment: {A: '${A}', B: '${B:-none}'}}}}";
+
+    [Fact]
+    public async Task A_stored_variable_wins_over_the_file_and_loses_to_the_shell()
+    {
+        await using var cluster = await StartAsync(Shop, "A=laptop\nB=file\n");
+
+        await cluster.RunAsync("env set A=stored");
+        Assert.Equal("stored file", Read(cluster));
+        var again = await cluster.RunAsync("up");
+        Assert.Contains("already up to date", again.Out, StringComparison.Ordinal);
+        Assert.Contains("stored value of A", again.Error, StringComparison.Ordinal);
+
+        cluster.Client["A"] = "shell";
+        await cluster.RunAsync("up");
+        Assert.Equal("shell file", Read(cluster));
+        Assert.Equal("A=stored\n", (await cluster.RunAsync("env ls")).Out);
+    }
+
+    [Fact]
+    public async Task A_change_is_a_release_that_can_be_rolled_back()
+    {
+        await using var cluster = await StartAsync(Shop, "A=1\n");
+        await cluster.RunAsync("env set B=old");
+        await cluster.RunAsync("env set B=new --dry-run");
+        Assert.Contains(
+            "stored variables",
+            (await cluster.RunAsync("env set UNUSED=1 --dry-run")).Out,
+            StringComparison.Ordinal
+        );
+        Assert.Equal("1 old", Read(cluster));
+        await cluster.RunAsync("env set B=new");
+
+        await cluster.RunAsync("rollback");
+
+        Assert.Equal("1 old", Read(cluster));
+        Assert.Equal("B=old\n", (await cluster.RunAsync("env ls")).Out);
+        await cluster.RunAsync("env rm B");
+        Assert.Equal("1 none", Read(cluster));
+    }
+
+    [Fact]
+    public async Task Variables_can_be_stored_before_the_first_deploy_and_stand_in_for_the_env_file()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        cluster.WriteFile("compose.yaml", "{name: shop, services: {web: {image: 'sim:runs', env_file: .env}}}");
+        cluster.WriteFile("production.env", "A='with $ and \"quotes\"'\nB=2\nCOMPOSE_PROFILES=debug\n");
+
+        await cluster.RunAsync("env import production.env");
+        await cluster.RunAsync("up");
+        await cluster.RunAsync("down --yes");
+        await cluster.RunAsync("up");
+
+        Assert.Equal("with $ and \"quotes\" 2", Read(cluster));
+        Assert.Equal("A\nB\n", (await cluster.RunAsync("env ls -q")).Out);
+    }
+
+    [Fact]
+    public async Task A_viewer_sees_no_value_and_a_deployer_gains_no_access_through_one()
+    {
+        await using var cluster = await StartAsync(
+            "{name: shop, services: {web: {image: 'sim:runs', privileged: '${ROOT:-false}', environment: {A: '${A}'}}}}",
+            "A=1\n"
+        );
+        await cluster.RunAsync("env set A=hunter2-password");
+        cluster.Client.Input = "a long enough password";
+        await cluster.RunAsync("user create ada --role admin --password-stdin");
+        var viewer = (await cluster.RunAsync("token create v --user ada --role viewer")).Out.Trim();
+        var deployer = (await cluster.RunAsync("token create d --user ada --role deployer:shop")).Out.Trim();
+
+        cluster.Client["GANTRY_TOKEN"] = viewer;
+        Assert.NotEqual(ExitCode.Ok, (await cluster.TryRunAsync("env ls")).ExitCode);
+        foreach (var command in new[] { "status -o json", "service inspect shop_web", "history -o json", "events" })
+            Assert.DoesNotContain("hunter2", (await cluster.RunAsync(command)).Out, StringComparison.Ordinal);
+
+        cluster.Client["GANTRY_TOKEN"] = deployer;
+        Assert.NotEqual(ExitCode.Ok, (await cluster.TryRunAsync("env set ROOT=true")).ExitCode);
+        Assert.Equal("A\n", (await cluster.RunAsync("env ls -q")).Out);
+    }
+
+    private static async Task<TestCluster> StartAsync(string compose, string dotenv)
+    {
+        var cluster = await TestCluster.StartAsync();
+        cluster.WriteFile("compose.yaml", compose);
+        cluster.WriteFile(".env", dotenv);
+        await cluster.RunAsync("up");
+        return cluster;
+    }
+
+    private static string Read(TestCluster cluster)
+    {
+        var web = Assert.Single(cluster.RunningContainers("shop_web"));
+        return $"{web.GetVariable("A")} {web.GetVariable("B")}";
+    }
+}
