@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Testing;
+using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.SimulatedTests.Backups;
 
@@ -127,7 +128,7 @@ public sealed class Ext4BackupTests : IAsyncLifetime
             nodes: 1,
             volumesFolder: Disk
         );
-        await BackUpUntilIdleAsync(shop);
+        await BackUpWhenIdleAsync(shop);
         Assert.Equal("first", await shop.RunAsync("backup cat shop_data order"));
 
         // The first volume has been read by then, and the second one has not.
@@ -156,7 +157,7 @@ public sealed class Ext4BackupTests : IAsyncLifetime
         var (order, ballast) = (shop.Home.GetVolumePath("shop_data", "order"), new string('b', MostOfTheDisk));
         await File.WriteAllTextAsync(shop.Home.GetVolumePath("shop_data", "ballast"), ballast, ct);
         await File.WriteAllTextAsync(shop.Home.GetVolumePath("shop_data", "late"), "early", ct);
-        await BackUpUntilIdleAsync(shop);
+        await BackUpWhenIdleAsync(shop);
         var longPauses = await shop.RunAsync("events --filter type=volume.long_pause");
         var modifiedAt = DateTime.UnixEpoch;
         string? content = null;
@@ -194,7 +195,7 @@ public sealed class Ext4BackupTests : IAsyncLifetime
         shop.Home.Engine.Gate.Fault = _ => null;
         await File.WriteAllTextAsync(order, "ccccc", ct);
         File.SetLastWriteTimeUtc(order, modifiedAt);
-        await BackUpUntilIdleAsync(shop);
+        await BackUpWhenIdleAsync(shop);
         Assert.Equal("ccccc", await shop.RunAsync("backup cat shop_data order"));
     }
 
@@ -223,21 +224,23 @@ public sealed class Ext4BackupTests : IAsyncLifetime
         Assert.Equal("first", await shop.RunAsync("backup cat shop_data order"));
     }
 
-    private static async Task BackUpUntilIdleAsync(Shop shop)
+    private async Task BackUpWhenIdleAsync(Shop shop)
     {
-        var wasPaused = true;
+        // Files count as idle a few seconds after their last change, by the kernel's clock. A backup before that would touch them.
+        var ct = TestContext.Current.CancellationToken;
+        using (var root = FolderHandle.Open(Disk))
+        {
+            while (FileTimes.FindSettledDigest(root, FileTimes.Flush(root, TimeProvider.System), ct) is null)
+                await Task.Delay(TimeSpan.FromMilliseconds(200), TimeProvider.System, ct);
+        }
+
+        var wasPaused = false;
         shop.Home.Engine.Gate.Fault = call =>
         {
             wasPaused |= call.Operation == "pause container";
             return null;
         };
-
-        // Files count as idle a few seconds after their last change, by the kernel's clock.
-        for (var round = 0; wasPaused; round++)
-        {
-            Assert.True(round < 20, "Each backup has paused the service.");
-            wasPaused = false;
-            await shop.BackUpAsync();
-        }
+        await shop.BackUpAsync();
+        Assert.False(wasPaused, "The backup of an idle volume has paused the service.");
     }
 }
