@@ -61,7 +61,7 @@ public sealed class BuildInputHasher(string folder, string? root)
             try
             {
                 if (entry is DirectoryInfo { LinkTarget: null } child)
-                    return ignored.ExcludesAllOf(path) ? [] : [.. List(child)];
+                    return ignored.ExcludesWholeFolder(path) ? [] : [.. List(child)];
                 return ignored.Excludes(path) ? [] : [path, entry.LinkTarget ?? HashFile(entry.FullName)];
             }
             catch (UnauthorizedAccessException)

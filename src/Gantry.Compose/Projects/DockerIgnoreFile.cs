@@ -40,7 +40,7 @@ internal sealed partial class DockerIgnoreFile(IEnumerable<string> lines)
     }
 
     /// <summary>Whether nothing in this folder can count, so that it need not be read.</summary>
-    public bool ExcludesAllOf(string folder) =>
+    public bool ExcludesWholeFolder(string folder) =>
         Excludes(folder)
         && _patterns.TrueForAll(pattern => pattern.Excludes || !MayReach(pattern.Names, folder.Split('/')));
 
