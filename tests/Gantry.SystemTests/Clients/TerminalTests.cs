@@ -140,10 +140,14 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
     }
 
     [Fact]
-    public async Task A_deploy_that_replaces_running_tasks_asks_for_confirmation_on_a_terminal()
+    public async Task A_deploy_that_removes_a_service_asks_for_confirmation_on_a_terminal()
     {
         var stack = RandomStack.CreateName("asked");
-        await Server.DeployAndWaitAsync(stack, Composes.Sleeper(), Ct);
+        await Server.DeployAndWaitAsync(
+            stack,
+            Composes.Sleeper() + "\n  old: {image: 'busybox:1.36', command: [sleep, '3600'], stop_signal: SIGKILL}",
+            Ct
+        );
         var file = Path.Combine(Server.Folder, "asked.yaml");
         await File.WriteAllTextAsync(file, Composes.Sleeper(tag: "2"), Ct);
         using var rejected = await Client.AtTerminalAsync(Ct, "deploy", "-f", file, stack);

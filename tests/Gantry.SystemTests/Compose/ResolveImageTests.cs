@@ -93,7 +93,7 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
         );
         Assert.Contains("connection refused", unanswered.Errors, StringComparison.Ordinal);
         Assert.DoesNotContain(_registry.Login.Password!, unanswered.Errors + Server.Log, StringComparison.Ordinal);
-        Assert.Equal("", (await DeployAsync("--resolve-image", "never")).Errors);
+        Assert.Matches(@"\AStack [^\n]*\n\z", (await DeployAsync("--resolve-image", "never")).Errors);
         Assert.Equal(second, await GetStartTimesAsync());
     }
 
