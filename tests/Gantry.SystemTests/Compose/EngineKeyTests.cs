@@ -63,7 +63,7 @@ public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineK
         var api = await ReadApiVersionAsync();
         await stack.FileAsync("refused.yaml", stack.Format(RefusedRows.AtDeploy));
 
-        var rejected = await stack.RunAsync("deploy", RandomStack.CreateName("refused"), "-f", "refused.yaml", "--yes");
+        var rejected = await stack.RunAsync("deploy", RandomStack.CreateName("refused"), "-f", "refused.yaml", "--yes", "--no-build");
 
         Assert.NotEqual(0, rejected.ExitCode);
         Assert.All(RefusedRows.AtDeploy.Where(r => r.AppliesTo(api)), r =>
