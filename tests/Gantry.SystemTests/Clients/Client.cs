@@ -26,7 +26,8 @@ internal sealed class Client(ServerProcess server, string home)
 
     public async Task<Said> OnTerminalAsync(string line, CancellationToken ct)
     {
-        using var process = await TerminalProcess.StartAsync(CreateStartInfo("/bin/sh", "-c", line), ct);
+        // A narrower terminal would wrap tables at places that depend on measured values.
+        using var process = await TerminalProcess.StartAsync(CreateStartInfo("/bin/sh", "-c", line), ct, columns: 500);
         var exitCode = await process.ExitAsync(ct);
         return new Said(exitCode, Screen.Render(process.Printed), "");
     }

@@ -37,9 +37,13 @@ internal sealed class TerminalProcess : IDisposable
     }
 
     /// <param name="start">Its program and arguments, folder and environment.</param>
-    public static async Task<TerminalProcess> StartAsync(ProcessStartInfo start, CancellationToken ct)
+    public static async Task<TerminalProcess> StartAsync(
+        ProcessStartInfo start,
+        CancellationToken ct,
+        int columns = Columns
+    )
     {
-        var terminal = await PseudoTerminal.OpenAsync(Rows, Columns, ct);
+        var terminal = await PseudoTerminal.OpenAsync(Rows, columns, ct);
 
         // .NET can start programs only on pipes or on its own terminal. The shell redirects all three streams to the
         // pseudo-terminal, and setsid makes it the controlling terminal. Both exec the program, which preserves the PID

@@ -380,7 +380,11 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
             async _ =>
                 (await RunAsync("deployment", "ls", _stack))
                     .ExpectSuccess()
-                    .Output.Contains("The health check failed", StringComparison.Ordinal),
+                    .Output.Split('\n')
+                    .Any(line =>
+                        line.Contains("The health check failed", StringComparison.Ordinal)
+                        && !line.Contains("  running  ", StringComparison.Ordinal)
+                    ),
             Eventually.WaitTimeout,
             "the update has failed",
             Ct
