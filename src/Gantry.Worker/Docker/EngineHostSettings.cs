@@ -19,15 +19,16 @@ internal sealed partial class EngineHostSettings(string root = "")
     private const int SocketLevel = 1;
     private const int PeerCredentials = 17;
 
+    public static bool HasContainerdStore(EngineInfo info) =>
+        info.DriverStatus?.Any(pair => pair is ["driver-type", "io.containerd.snapshotter.v1"]) == true;
+
     /// <summary>
     /// Returns the folder with the images. A containerd that runs as its own service keeps them outside the engine's
     /// <c>data-root</c>. source: https://github.com/moby/moby/issues/50517
     /// </summary>
     public string? FindImageFolder(EngineInfo info)
     {
-        var hasContainerdStore =
-            info.DriverStatus?.Any(pair => pair is ["driver-type", "io.containerd.snapshotter.v1"]) == true;
-        if (!hasContainerdStore || info.Containerd?.Address != "/run/containerd/containerd.sock")
+        if (!HasContainerdStore(info) || info.Containerd?.Address != "/run/containerd/containerd.sock")
             return info.DockerRootDir;
         return
             ContainerdRootRegex().Match(ReadText("/etc/containerd/config.toml").Split("\n[")[0])

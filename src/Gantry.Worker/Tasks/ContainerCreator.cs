@@ -46,7 +46,8 @@ internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogge
         try
         {
             var created = await context.Engine.Containers.CreateAsync(name, body, platform: null, ct);
-            (id, warnings) = (created.Id, created.Warnings);
+            id = created.Id;
+            warnings = [.. created.Warnings, .. await ListIgnoredSettingsAsync(task, ct)];
             foreach (var warning in warnings)
                 LogWarned(name, warning);
         }
@@ -61,6 +62,13 @@ internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogge
             await ConnectAsync(task, id, attachment, ct);
         return (id, warnings);
     }
+
+    // The engine itself accepts these without a word.
+    private async Task<string[]> ListIgnoredSettingsAsync(AssignedTask task, CancellationToken ct) =>
+        task.Container.StorageOptions.Count > 0
+        && EngineHostSettings.HasContainerdStore(await context.Engine.GetInfoAsync(ct))
+            ? ["storage_opt has no effect with the containerd image store."]
+            : [];
 
     // The create call succeeded but its response was lost: the name belongs to our own container.
     private async Task<string> AdoptAsync(AssignedTask task, string name, EngineException taken, CancellationToken ct)

@@ -58,12 +58,32 @@ public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineK
     }
 
     [Fact]
+    public async Task A_size_limit_that_the_engine_cannot_apply_is_named_by_the_deploy()
+    {
+        await stack.FileAsync("quota.yaml", Composes.Sleeper() + "\n    restart: 'no'\n    storage_opt: {size: 1G}");
+
+        var deployed = await stack.RunAsync("deploy", RandomStack.CreateName("quota"), "-f", "quota.yaml", "--yes");
+
+        var expected = EngineKeyStack.IsMet(EngineNeed.ClassicImageStore)
+            ? "--storage-opt is supported only for"
+            : "storage_opt has no effect";
+        Assert.Contains(expected, deployed.Output + deployed.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task All_keys_that_no_engine_in_the_cluster_supports_are_named_in_one_refusal()
     {
         var api = await ReadApiVersionAsync();
         await stack.FileAsync("refused.yaml", stack.Format(RefusedRows.AtDeploy));
 
-        var rejected = await stack.RunAsync("deploy", RandomStack.CreateName("refused"), "-f", "refused.yaml", "--yes", "--no-build");
+        var rejected = await stack.RunAsync(
+            "deploy",
+            RandomStack.CreateName("refused"),
+            "-f",
+            "refused.yaml",
+            "--yes",
+            "--no-build"
+        );
 
         Assert.NotEqual(0, rejected.ExitCode);
         Assert.All(RefusedRows.AtDeploy.Where(r => r.AppliesTo(api)), r =>

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Security.Cryptography;
@@ -82,9 +83,18 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
             EngineNeed.Nothing => true,
             EngineNeed.FirstCgroups => !File.Exists("/sys/fs/cgroup/cgroup.controllers"),
             EngineNeed.EveryCapability => EngineMayAll(),
+            EngineNeed.ClassicImageStore => !HasContainerdStore(),
             EngineNeed.FewerCapabilities => !EngineMayAll(),
             _ => throw new ArgumentOutOfRangeException(nameof(need), need, "No such need."),
         };
+
+    private static bool HasContainerdStore()
+    {
+        using var info = Process.Start(
+            new ProcessStartInfo("docker", ["info", "-f", "{{.DriverStatus}}"]) { RedirectStandardOutput = true }
+        )!;
+        return info.StandardOutput.ReadToEnd().Contains("io.containerd.snapshotter", StringComparison.Ordinal);
+    }
 
     // Assumes that the engine has the same capabilities as this process.
     private static bool EngineMayAll()

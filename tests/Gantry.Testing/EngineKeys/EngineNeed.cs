@@ -12,4 +12,7 @@ internal enum EngineNeed
     EveryCapability,
 
     FewerCapabilities,
+
+    /// <summary>An engine without containerd's image store.</summary>
+    ClassicImageStore,
 }

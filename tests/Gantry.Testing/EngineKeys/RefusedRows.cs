@@ -19,7 +19,10 @@ internal static class RefusedRows
             Needs = EngineNeed.FewerCapabilities,
             Until = "1.42",
         },
-        new("storage_opt", "quota", "storage_opt: {size: 1G}", "--storage-opt is supported only for"),
+        new("storage_opt", "quota", "storage_opt: {size: 1G}", "--storage-opt is supported only for")
+        {
+            Needs = EngineNeed.ClassicImageStore,
+        },
         new("runtime", "other", "runtime: no-such", "runtime specified no-such") { Until = "1.42" },
         new("runtime", "other", "runtime: no-such", "invalid runtime name: no-such") { Since = "1.45" },
         new(
