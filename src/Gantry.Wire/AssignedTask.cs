@@ -96,6 +96,9 @@ public sealed record AssignedTask(
     /// <summary>The main port of its service, for <see cref="ObservedTaskStatus.IsPortClosed"/>; null without one.</summary>
     public int? RoutePort { get; init; }
 
+    /// <summary>The ports of its service's routes, for <see cref="ObservedTaskStatus.Ports"/>; null without routes.</summary>
+    public IReadOnlyList<int>? RoutePorts { get; init; }
+
     /// <summary>
     /// Whether another service uses its network, and may be what listens on <see cref="RoutePort"/>. False once the data of that
     /// service is on another node.

@@ -148,7 +148,7 @@ internal static class IngressRouteMapper
         }
     }
 
-    /// <summary>Fills in the port if the service has only one candidate.</summary>
+    /// <summary>Fills in the port if the service has only one candidate. Without any, the image decides.</summary>
     /// <param name="labels">
     /// The labels of the service and its containers; used if there is no <c>x-gantry.ingress</c>.
     /// </param>
@@ -163,18 +163,12 @@ internal static class IngressRouteMapper
             service.Ingress.Count > 0
                 ? service.Ingress
                 : [.. new IngressLabelMapper(service, labels).ReadRoutes().Select(route => (route, service.Value))];
-        foreach (var (_, value) in routes.Where(r => r.Route is { Port: 0, RedirectTo: null } && ports.Count != 1))
-        {
-            var found =
-                ports.Count == 0
-                    ? "the service exposes no port"
-                    : $"the service has several ports: {string.Join(" and ", ports)}";
+        foreach (var (_, value) in routes.Where(r => r.Route is { Port: 0, RedirectTo: null } && ports.Count > 1))
             value.ReportError(
                 "bad_port",
-                $"{value.Path} must set the container port for its ingress: {found}.",
-                "Add `port:`, for example {host: app.example.com, port: 8080}."
+                $"{value.Path} must set the container port for its ingress: the service has several ports: {string.Join(" and ", ports)}.",
+                "Add `port:` with the one on which the service answers HTTP."
             );
-        }
 
         foreach (
             var (_, value) in routes.Where(r =>

@@ -10,7 +10,10 @@ namespace Gantry.Compose.Writing;
 internal static class IngressRouteWriter
 {
     public static JsonObject ToJson(IngressRoute route, StackSpec stack) =>
-        AddForwardingRules(AddAccessRules(new JsonObject { ["port"] = route.Port }, route, stack), route)
+        AddForwardingRules(
+                AddAccessRules(new JsonObject().Add("port", route.Port > 0, () => route.Port), route, stack),
+                route
+            )
             .Add("hosts", route.Hosts.Count > 0, () => WriteTexts(route.Hosts))
             .Add("paths", route.Paths.Count > 0, () => WriteTexts(route.Paths))
             .Add("plain_http", route.AllowsHttp, () => "serve")

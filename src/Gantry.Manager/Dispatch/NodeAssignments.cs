@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Reconcile.Rollouts;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
@@ -99,6 +100,7 @@ internal sealed record NodeAssignments(
             AwaitsStartApproval = AwaitsStartApproval(state, task, service),
             StartTimeout = FindStartTimeout(task, service),
             RoutePort = service?.FileSpec.FindMainPort(),
+            RoutePorts = FindRoutePorts(service),
             HasNetworkSidecar = HasNetworkSidecar(state, service, task),
             IsOnlyReplica = IsOnlyReplica(service),
             KeepsAnonymousVolumes = task.Run is null,
@@ -362,6 +364,13 @@ internal sealed record NodeAssignments(
         };
     }
 
+    private static List<int>? FindRoutePorts(Service? service)
+    {
+        var routes = service?.GetRoutesInUse() ?? [];
+        var ports = routes.Where(route => route.NeedsTasks()).Select(route => route.Port).Distinct().ToList();
+        return ports.Count > 0 ? ports : null;
+    }
+
     private static List<int>? FindServedPorts(ServiceSpec spec) =>
         spec.GetAllPorts().Select(port => port.Target).Union(spec.Ingress.Select(route => route.Port)).ToList()
             is [_, ..] ports
@@ -391,6 +400,7 @@ internal sealed record NodeAssignments(
         || reported.StopAfter != task.StopAfter
         || (reported.StartTimeout, reported.RoutePort, reported.HasNetworkSidecar)
             != (task.StartTimeout, task.RoutePort, task.HasNetworkSidecar)
+        || !(reported.RoutePorts ?? []).SequenceEqual(task.RoutePorts ?? [])
         || (reported.LocalRestartPolicy, reported.RestartVerdict) != (task.LocalRestartPolicy, task.RestartVerdict)
         || !RestartRules.AreEqual(reported.RestartRules, task.RestartRules)
         || reported.AwaitsStartApproval != task.AwaitsStartApproval
@@ -461,9 +471,7 @@ internal sealed record NodeAssignments(
 
     private static bool HasNetworkSidecar(Snapshot state, Service? service, ServiceTask task) =>
         service?.FileSpec.FindMainPort() is not null
-        && state
-            .GetServices(service.Stack)
-            .Any(other => !other.IsRemoved && other.Spec.Container.Namespaces?.NetworkService == service.Name)
+        && NewRouteCheck.HasNetworkSidecar(state, service)
         && !SidecarVolumes.IsAway(state, service, task);
 
     private static bool IsOnlyReplica(Service? service) =>

@@ -1,3 +1,4 @@
+using Gantry.Model.Ingress;
 using Gantry.Model.Services;
 using Gantry.Wire;
 
@@ -38,7 +39,12 @@ internal static class ServiceRevisionExtensions
 
             if (!service.IsSkipped)
                 service = service with { SkippedRevision = null };
-            service = service with { PinningPaths = FindPinningPaths(tx.State.Find(service.Id), service) };
+            var stored = tx.State.Find(service.Id);
+            service = service with
+            {
+                PinningPaths = FindPinningPaths(stored, service),
+                RouteChange = FindRouteChange(stored, service, now),
+            };
             tx.Put(service);
             return service;
         }
@@ -76,6 +82,18 @@ internal static class ServiceRevisionExtensions
         var added = HostPaths.GetUnshared(next.Spec).Except(known).ToList();
         return added.Count == 0 ? before?.PinningPaths : [.. added.Union(before?.PinningPaths ?? [])];
     }
+
+    // If a change interrupts another, the routes from before both keep serving.
+    private static RouteChange? FindRouteChange(Service? before, Service next, DateTimeOffset now)
+    {
+        var routes = before?.FileSpec.Ingress ?? [];
+        if (ListTargets(routes).SetEquals(ListTargets(next.FileSpec.Ingress)))
+            return before?.RouteChange;
+        return new RouteChange(now) { Previous = before?.RouteChange?.Previous ?? routes };
+    }
+
+    private static HashSet<(string Claim, int Port)> ListTargets(IEnumerable<IngressRoute> routes) =>
+        [.. from route in routes where route.NeedsTasks() from claim in route.Claims select (claim, route.Port)];
 
     // A rollback keeps the number of replicas, so scaling is no update that it could undo.
     private static ServiceSpec? FindPreviousSpec(ServiceRevision known, Service next)

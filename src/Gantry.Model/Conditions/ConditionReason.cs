@@ -23,6 +23,7 @@ public static class ConditionReason
     public const string Overdue = nameof(Overdue);
     public const string PassphraseNeeded = nameof(PassphraseNeeded);
     public const string Paused = nameof(Paused);
+    public const string PortClosed = nameof(PortClosed);
     public const string PortInUse = nameof(PortInUse);
     public const string Restarted = nameof(Restarted);
     public const string Restored = nameof(Restored);

@@ -72,8 +72,8 @@ public sealed record IngressBackendService(
     public bool IsPaused { get; init; }
 
     /// <summary>
-    /// During an update that changes the port of a route: the ports of the old tasks, by <see cref="FormatKey"/>. Null:
-    /// there are none.
+    /// The ports that differ from the route's, by <see cref="FormatKey"/>: of tasks that still listen on its earlier port, and
+    /// for a route that names none. Null: there are none.
     /// </summary>
     public IReadOnlyDictionary<string, int>? EarlierPorts { get; init; }
 

@@ -7,7 +7,7 @@ namespace Gantry.Model.Ingress;
 /// Which HTTP requests from outside the cluster a service answers, and how they are passed on
 /// (<c>x-gantry.ingress</c>).
 /// </summary>
-/// <param name="Port">The port in the container.</param>
+/// <param name="Port">The port in the container. 0: the only TCP port that the image exposes.</param>
 public sealed record IngressRoute(int Port)
 {
     private static readonly TimeSpan DefaultConnectTimeout = TimeSpan.FromSeconds(10);
@@ -176,6 +176,21 @@ public sealed record IngressRoute(int Port)
 
     /// <returns>The first host that is no wildcard; null if there is none.</returns>
     public string? FindExactHost() => Hosts.FirstOrDefault(host => !IngressHostNameNormalizer.IsWildcard(host));
+
+    /// <summary>Returns each host with each path, as from <see cref="ToPrefix"/>. The host is null for every host.</summary>
+    public IEnumerable<(string? Host, string Prefix)> ListAddresses() =>
+        from host in Hosts.DefaultIfEmpty()
+        from path in Paths.DefaultIfEmpty("/")
+        select (host, ToPrefix(path));
+
+    /// <summary>Whether it passes requests on, and does not answer all of them itself.</summary>
+    public bool NeedsTasks() => RedirectTo is null && Maintenance is null;
+
+    /// <summary>Whether it has all <see cref="Claims"/> of the other route.</summary>
+    public bool Covers(IngressRoute other) => !other.Claims.Except(Claims).Any();
+
+    /// <summary>Whether it sends the requests of the other route to the same port.</summary>
+    public bool Serves(IngressRoute other) => NeedsTasks() && Port == other.Port && Covers(other);
 
     public bool NeedsPassword() => BasicAuth is not null || BasicAuthUsers is not null;
 

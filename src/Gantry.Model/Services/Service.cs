@@ -1,6 +1,7 @@
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
+using Gantry.Model.Ingress;
 
 namespace Gantry.Model.Services;
 
@@ -52,6 +53,10 @@ public sealed record Service(
     /// <summary>Of the last update that was judged by its requests; null if none was.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RequestCheck? RequestCheck { get; init; }
+
+    /// <summary>Null once its tasks have listened on the ports of all routes.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RouteChange? RouteChange { get; init; }
 
     /// <summary>The update that is under way; null while all tasks are of the current revision.</summary>
     public Rollout? Rollout { get; init; }
@@ -235,6 +240,16 @@ public sealed record Service(
         FileSpec.Autoscale is not null && GetAnonymousPaths(FileSpec.Container).FirstOrDefault() is { } path
             ? $"Autoscaling is off, because the image declares a volume at {path}, and each new replica would start without the data. If it holds none, mount a tmpfs there."
             : null;
+
+    /// <summary>Returns the routes that its <see cref="RouteChange"/> has added, or has given another port.</summary>
+    public IEnumerable<IngressRoute> GetNewRoutes() =>
+        RouteChange is { } change
+            ? FileSpec.Ingress.Where(route => route.NeedsTasks() && !change.Previous.Any(old => old.Serves(route)))
+            : [];
+
+    /// <summary>Returns its routes, and those that may still serve during a <see cref="RouteChange"/>.</summary>
+    public IReadOnlyList<IngressRoute> GetRoutesInUse() =>
+        RouteChange is { } change ? [.. FileSpec.Ingress, .. change.Previous] : FileSpec.Ingress;
 
     private bool HasNoVolumes(ContainerSpec container) => container.Mounts.Count == 0 && ImageVolumePaths.Count == 0;
 

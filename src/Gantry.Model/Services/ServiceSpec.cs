@@ -130,10 +130,10 @@ public sealed record ServiceSpec(
 
     /// <summary>
     /// Returns the port on which a task must listen to replace another: that of the first route. Without a route or a
-    /// health check, it is the first published TCP port. Null if there is none.
+    /// health check, it is the first published TCP port. Null if there is none; 0 as in <see cref="IngressRoute.Port"/>.
     /// </summary>
     public int? FindMainPort() =>
-        Ingress.FirstOrDefault(route => route.Port > 0)?.Port
+        Ingress.FirstOrDefault(route => route.Port > 0 || route.NeedsTasks())?.Port
         ?? (
             Container is { HealthCheck: null, Probes: [] }
                 ? Ports.FirstOrDefault(port => port.Protocol == "tcp")?.Target

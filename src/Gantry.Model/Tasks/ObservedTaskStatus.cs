@@ -57,6 +57,10 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPortClosed { get; init; }
 
+    /// <summary>Null if its service has no route, or if its node has not reported them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TaskPorts? Ports { get; init; }
+
     /// <summary>
     /// Its processes are frozen, by <c>docker pause</c> or for a volume backup: clients that reach it wait.
     /// </summary>

@@ -36,8 +36,10 @@ internal sealed class LinuxHostNetwork(TimeProvider time, ILoggerFactory logs) :
 
     public int CountConnections(int pid) => InboundConnectionCounter.Count(pid);
 
-    public bool IsListening(int pid, int? port) =>
-        InboundConnectionCounter.ListPorts(pid).Any(open => open == (port ?? open));
+    public bool IsListening(int pid) => InboundConnectionCounter.ListPorts(pid).Count > 0;
+
+    public TaskPorts? ReadPorts(int pid, IReadOnlyCollection<int> wanted) =>
+        InboundConnectionCounter.ReadPorts(pid, wanted);
 
     public Task<bool> AnswersHttpAsync(int pid, string address, IReadOnlyList<int> served, CancellationToken ct) =>
         HttpLivenessProbe.AnswersAsync(address, InboundConnectionCounter.ListPorts(pid), served, time, ct);

@@ -154,7 +154,7 @@ internal sealed class WorkerComponents : IDisposable
             images,
             networks,
             volumes,
-            new ProbeRunner(engine, time) { IsListening = pid => network.IsListening(pid, port: null) },
+            new ProbeRunner(engine, time) { IsListening = network.IsListening },
             new TaskStatusOutbox(),
             new ConcurrencyGate(StartsPerCore * Environment.ProcessorCount),
             Identity
@@ -194,7 +194,7 @@ internal sealed class WorkerComponents : IDisposable
             HasProcess = container => usageReader.IsRunning(container.Pid, container.Id),
             WhenProcessEnds = platform.Process.WatchExit,
             ConnectionsOf = network.CountConnections,
-            IsListening = network.IsListening,
+            ReadPorts = network.ReadPorts,
             ForgetConnections = network.ForgetEndedConnections,
         };
         Tasks = new NodeTaskReconciler(_context, Routes.Follow, time, logs.CreateLogger<NodeTaskReconciler>());

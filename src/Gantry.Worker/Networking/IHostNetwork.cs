@@ -34,8 +34,11 @@ internal interface IHostNetwork
     int CountConnections(int pid);
 
     /// <summary>Whether the container of this process listens on a TCP port that others can reach.</summary>
-    /// <param name="port">Null for any.</param>
-    bool IsListening(int pid, int? port);
+    bool IsListening(int pid);
+
+    /// <summary>Returns those of the wanted ports on which the container of this process listens, and a few others.</summary>
+    /// <returns>Null if the process cannot be seen.</returns>
+    TaskPorts? ReadPorts(int pid, IReadOnlyCollection<int> wanted);
 
     /// <summary>Whether the container with this first process and address is a web server that still answers.</summary>
     /// <param name="served">The ports that clients are known to use.</param>

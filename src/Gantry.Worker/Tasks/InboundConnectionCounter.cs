@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gantry.Model.Tasks;
 
 namespace Gantry.Worker.Tasks;
 
@@ -21,6 +22,8 @@ internal static class InboundConnectionCounter
     private const string LoopbackV6 = "00000000000000000000000001000000";
     private const string MappedV4 = "0000000000000000FFFF0000";
     private const int Ipv4HexLength = 8;
+    private const string EngineResolver = "0B00007F:";
+    private const int MaxOtherPorts = 8;
 
     /// <returns>0 if the process cannot be seen.</returns>
     public static int Count(int pid) => CountInTable(ReadTables(pid));
@@ -28,6 +31,26 @@ internal static class InboundConnectionCounter
     /// <summary>Returns the TCP ports of the container to which others can connect. The engine's resolver does not count.</summary>
     public static HashSet<int> ListPorts(int pid) =>
         [.. Parse(ReadTables(pid)).Where(s => s[3] == Listening && !IsLoopback(s[1])).Select(s => ParsePort(s[1]))];
+
+    /// <inheritdoc cref="Networking.IHostNetwork.ReadPorts"/>
+    public static TaskPorts? ReadPorts(int pid, IReadOnlyCollection<int> wanted)
+    {
+        var table = ReadTables(pid);
+        if (table.Length == 0)
+            return null;
+
+        var byLoopback = Parse(table)
+            .Where(s => s[3] == Listening && !s[1].StartsWith(EngineResolver, StringComparison.Ordinal))
+            .ToLookup(s => IsLoopback(s[1]), s => ParsePort(s[1]));
+        return new TaskPorts
+        {
+            Listening = Limit([.. byLoopback[false]]),
+            LoopbackOnly = Limit([.. byLoopback[true].Except(byLoopback[false])]),
+        };
+
+        List<int> Limit(SortedSet<int> ports) =>
+            [.. ports.Except(wanted).Take(MaxOtherPorts).Concat(ports.Intersect(wanted)).Order()];
+    }
 
     /// <param name="table">Lines such as <c>0: 0100007F:1F90 00000000:0000 0A …</c>; the heading is ignored.</param>
     public static int CountInTable(IEnumerable<string> table)

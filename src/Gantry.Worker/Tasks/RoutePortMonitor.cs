@@ -1,9 +1,10 @@
+using Gantry.Model.Tasks;
 using Gantry.Wire;
 using Gantry.Worker.Docker.Mapping;
 
 namespace Gantry.Worker.Tasks;
 
-/// <summary>Finds out when a task first listens on its main port. It opens no connection. Owned by the task's runner.</summary>
+/// <summary>Finds out when a task first listens on its main port, and on those of its routes. It opens no connection. Owned by the task's runner.</summary>
 internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider time)
 {
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(100);
@@ -12,37 +13,73 @@ internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider t
     /// <summary>A sidecar moves only after the old task has stopped, so a wait for its port would never end.</summary>
     private static readonly TimeSpan SidecarTimeout = TimeSpan.FromSeconds(30);
 
-    private long? _closedSince;
-    private int? _openedPort;
-    private bool _hadSidecar;
+    /// <summary>Runtimes such as gVisor and Kata have their own network stack, whose sockets the host does not see.</summary>
+    private static readonly string?[] HostKernelRuntimes = [null, "runc", "crun", "nvidia"];
 
-    /// <summary>When to check again: after a tenth of the wait so far. Null if the port was not closed.</summary>
+    private long? _waitingSince;
+    private int? _openedMainPort;
+    private bool _hadSidecar;
+    private TaskPorts? _ports;
+
+    /// <summary>When to check again: after a tenth of the wait so far. Null if no port was closed.</summary>
     public TimeSpan? Interval =>
-        _closedSince is { } since
+        _waitingSince is { } since
             ? TimeSpan.FromTicks(
                 Math.Clamp(time.GetElapsedTime(since).Ticks / 10, MinInterval.Ticks, MaxInterval.Ticks)
             )
             : null;
 
-    /// <returns>Whether the container runs, and has not listened yet.</returns>
-    public bool CheckClosed(AssignedTask task, ObservedTaskContainer container)
+    /// <summary>Checks the ports that the container has not listened on yet, and adds the result to its status.</summary>
+    public ObservedTaskStatus Check(ObservedTaskStatus status, AssignedTask task, ObservedTaskContainer container)
     {
-        if (HasOtherMainPort(task) || (_hadSidecar && !task.HasNetworkSidecar))
-            _openedPort = null;
+        if (container.Phase != ContainerPhase.Running || task.RoutePort is not { } routePort)
+        {
+            _waitingSince = null;
+            return status with { IsPortClosed = false, Ports = null };
+        }
+
+        var declared = new TaskPorts { Exposed = container.ExposedPorts };
+        var mainPort = declared.Resolve(routePort);
+        if (_hadSidecar && !task.HasNetworkSidecar)
+            _ports = null;
+        if (_ports is null || HasOtherMainPort(task, mainPort))
+            _openedMainPort = null;
         _hadSidecar = task.HasNetworkSidecar;
-        var isUnknown = _openedPort is null && task.RoutePort is not null && container.Phase == ContainerPhase.Running;
-        if (isUnknown && (IsLeftToSidecar(task) || context.IsListening(container.Pid, task.RoutePort)))
-            _openedPort = task.RoutePort;
-        _closedSince = isUnknown && _openedPort is null ? _closedSince ?? time.GetTimestamp() : null;
-        return _closedSince is not null;
+
+        var wanted = (task.RoutePorts ?? []).Append(routePort).Select(declared.Resolve).OfType<int>().ToHashSet();
+        if (!HasListenedOnAll(wanted))
+            _ports = Read(task, container, wanted) ?? _ports;
+        if (_ports?.IsListening(routePort) == true || IsLeftToSidecar(task))
+            _openedMainPort ??= mainPort;
+        _waitingSince = HasListenedOnAll(wanted) ? null : _waitingSince ?? time.GetTimestamp();
+        return status with { IsPortClosed = _openedMainPort is null, Ports = task.RoutePorts is null ? null : _ports };
+    }
+
+    private bool HasListenedOnAll(HashSet<int> wanted) => _ports is not null && wanted.IsSubsetOf(_ports.Listening);
+
+    private TaskPorts? Read(AssignedTask task, ObservedTaskContainer container, HashSet<int> wanted)
+    {
+        var found = HostKernelRuntimes.Contains(task.Container.Runtime)
+            ? context.ReadPorts(container.Pid, wanted)
+            : new TaskPorts { Listening = [.. wanted] };
+        if (found is null)
+            return null;
+
+        // The ingress reaches a container of the host's network through the loopback address.
+        var isOnHost = task.Container.Namespaces?.Network == "host";
+        var earlier = _ports?.Listening.Intersect(wanted) ?? [];
+        return new TaskPorts
+        {
+            Listening = [.. found.Listening.Union(earlier).Union(isOnHost ? found.LoopbackOnly : []).Order()],
+            LoopbackOnly = isOnHost ? [] : found.LoopbackOnly,
+            Exposed = container.ExposedPorts,
+        };
     }
 
     private bool IsLeftToSidecar(AssignedTask task) =>
-        task.HasNetworkSidecar && _closedSince is { } since && time.GetElapsedTime(since) >= SidecarTimeout;
+        task.HasNetworkSidecar && _waitingSince is { } since && time.GetElapsedTime(since) >= SidecarTimeout;
 
     // A port that the service has given up still counts: the task serves it until its replacement listens on the new one.
-    private bool HasOtherMainPort(AssignedTask task) =>
-        _openedPort is { } opened
-        && opened != task.RoutePort
-        && task.RestartRules?.ServedPorts?.Contains(opened) == true;
+    private bool HasOtherMainPort(AssignedTask task, int? mainPort) =>
+        _openedMainPort is { } opened && opened != mainPort && task.RestartRules?.ServedPorts?.Contains(opened) == true;
 }

@@ -709,11 +709,10 @@ internal sealed partial class TaskRunner(
         if (_desired.Desired >= DesiredTaskState.Shutdown)
             return view.Describe(observed);
         var health = _probes.Result ?? new ProbeSummary(observed.Health, observed.HealthOutput);
-        return view.Describe(observed) with
+        return _port.Check(view.Describe(observed), _desired, view) with
         {
             Health = GetHealthToReport(health.Health, view),
             IsHealthProvisional = _probes.IsProvisional,
-            IsPortClosed = _port.CheckClosed(_desired, view),
             HealthOutput = health.Output ?? observed.HealthOutput,
             IsPublished = context.Published.Contains(view.Addresses) ?? _desired.Observed == TaskState.Running,
         };

@@ -49,8 +49,9 @@ internal sealed record TaskRunnerContext(
     public Func<int, string, IReadOnlyList<int>, CancellationToken, Task<bool>> AnswersHttpAsync { get; init; } =
         static (_, _, _, _) => Task.FromResult(false);
 
-    /// <inheritdoc cref="IHostNetwork.IsListening"/>
-    public Func<int, int?, bool> IsListening { get; init; } = static (_, _) => true;
+    /// <inheritdoc cref="IHostNetwork.ReadPorts"/>
+    public Func<int, IReadOnlyCollection<int>, TaskPorts?> ReadPorts { get; init; } =
+        static (_, wanted) => new() { Listening = [.. wanted] };
 
     /// <summary>Saves the log of a container that is about to be removed. The task is null if it is unknown.</summary>
     public Func<string, AssignedTask?, CancellationToken, Task> SaveLogAsync { get; init; } =

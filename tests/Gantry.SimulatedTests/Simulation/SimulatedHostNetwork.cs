@@ -78,7 +78,13 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
 
     public int CountConnections(int pid) => Connections;
 
-    public bool IsListening(int pid, int? port) => AreContainersListening && !ClosedProcesses.ContainsKey(pid);
+    public bool IsListening(int pid) => AreContainersListening && !ClosedProcesses.ContainsKey(pid);
+
+    /// <summary>The ports of processes, by PID. Any other listens on whichever port is asked for.</summary>
+    public ConcurrentDictionary<int, TaskPorts> Ports { get; } = [];
+
+    public TaskPorts? ReadPorts(int pid, IReadOnlyCollection<int> wanted) =>
+        IsListening(pid) ? Ports.GetValueOrDefault(pid) ?? new() { Listening = [.. wanted] } : new TaskPorts();
 
     public Task<bool> AnswersHttpAsync(int pid, string container, IReadOnlyList<int> served, CancellationToken ct) =>
         Task.FromResult(DoContainersAnswerHttp);

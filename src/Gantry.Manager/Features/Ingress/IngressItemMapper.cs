@@ -25,7 +25,7 @@ internal static class IngressItemMapper
         let backends = state
             .GetTasks(service.Id)
             .Where(t => t.IsInService && t.Observed.Addresses.Count > 0)
-            .Select(t => $"{t.Observed.Addresses[0].Address}:{route.Port}")
+            .Select(t => $"{t.Observed.Addresses[0].Address}:{t.Observed.Ports?.Resolve(route.Port) ?? route.Port}")
             .ToList()
         from claim in route.Claims
         select new IngressRouteItem(claim, service.FullName, service.IsIngressPaused, route, backends)

@@ -37,9 +37,12 @@ internal static class StackStatusMapper
         var item = ServiceItemMapper.ToItem(state, service);
         var urls =
             from route in service.Spec.Ingress
-            from host in route.Hosts.DefaultIfEmpty()
-            from path in route.Paths.DefaultIfEmpty("/")
-            select new ServiceUrl(host, IngressRoute.ToPrefix(path), GetCertificateState(state, route.Tls, host, now));
+            from address in route.ListAddresses()
+            select new ServiceUrl(
+                address.Host,
+                address.Prefix,
+                GetCertificateState(state, route.Tls, address.Host, now)
+            );
         return new ServiceStatus(
             item.Name,
             item.State,

@@ -16,7 +16,8 @@ internal static class AuthServiceResolver
         Service routed
     ) =>
         from name in routed
-            .Spec.Ingress.Select(route => route.ForwardAuth?.GetServiceName())
+            .GetRoutesInUse()
+            .Select(route => route.ForwardAuth?.GetServiceName())
             .OfType<string>()
             .Distinct()
         let matches = candidates

@@ -81,8 +81,9 @@ internal sealed class NodeIngressConfigs
     {
         var backends = endpoints.Where(e => e.IsReachableFrom(node)).Select(e => e.Address).ToList();
         var isFallback = endpoints is [{ IsFallback: true }, ..];
-        var updated = ListUpdatedRoutes(service, endpoints);
-        return new(service.Stack, service.Name, service.Spec.Ingress, isFallback ? [] : backends)
+        var routes = ServedRouteSelector.SelectRoutes(service, _input.Services.Zip(_endpoints));
+        var updated = ListUpdatedRoutes(service, routes, endpoints);
+        return new(service.Stack, service.Name, routes, isFallback ? [] : backends)
         {
             Fallbacks = isFallback ? backends : null,
             IsPaused = service.IsIngressPaused,
@@ -106,13 +107,17 @@ internal sealed class NodeIngressConfigs
             : new IngressRouteInputs(services, shared, without);
     }
 
-    /// <summary>Returns each route of each task that an update has not replaced yet.</summary>
-    private List<UpdatedRoute> ListUpdatedRoutes(Service service, IReadOnlyList<ServiceEndpoint> endpoints) =>
+    /// <summary>Returns the routes for which a task needs another version than the service has.</summary>
+    private List<UpdatedRoute> ListUpdatedRoutes(
+        Service service,
+        IReadOnlyList<IngressRoute> routes,
+        IReadOnlyList<ServiceEndpoint> endpoints
+    ) =>
         [
             .. from endpoint in endpoints
-            from earlier in endpoint.FindPreviousSpec(_state, service)?.Ingress ?? []
-            from route in service.FileSpec.Ingress
-            where route.Claims.Intersect(earlier.Claims).Any()
+            from route in routes
+            let earlier = ServedRouteSelector.SelectVersion(_state, service, endpoint, route)
+            where !ReferenceEquals(earlier, route)
             select new UpdatedRoute(IngressBackendService.FormatKey(endpoint.Address, route), earlier, route),
         ];
 
@@ -128,14 +133,14 @@ internal sealed class NodeIngressConfigs
     private static List<Service> GetRoutedServices(Snapshot state) =>
         [
             .. state
-                .Services.Where(s => s is { IsRemoved: false, Spec.Ingress.Count: > 0 })
+                .Services.Where(s => !s.IsRemoved && s.GetRoutesInUse().Count > 0)
                 .SelectMany(s => AuthServiceResolver.Resolve(state.Services, s).Select(auth => auth.Service).Append(s))
                 .DistinctBy(s => s.Id)
                 .OrderBy(s => s.FullName, StringComparer.Ordinal),
         ];
 
     private Dictionary<string, string>? GetAuthServices(Service service) =>
-        service.Spec.Ingress.Any(route => route.ForwardAuth is not null)
+        service.GetRoutesInUse().Any(route => route.ForwardAuth is not null)
             ? AuthServiceResolver
                 .Resolve(_state.Services, service)
                 .ToDictionary(auth => auth.Name, auth => auth.Service.FullName)
@@ -145,7 +150,7 @@ internal sealed class NodeIngressConfigs
 
     private static IngressConfig BuildSharedConfig(Snapshot state, List<Service> services)
     {
-        var routes = services.SelectMany(s => s.Spec.Ingress).ToList();
+        var routes = services.SelectMany(s => s.GetRoutesInUse()).ToList();
         return services.Count == 0
             ? IngressConfig.None
             : new IngressConfig([])

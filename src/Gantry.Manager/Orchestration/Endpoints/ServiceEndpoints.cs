@@ -1,6 +1,7 @@
 using System.Net;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
+using Gantry.Model.Ingress;
 using Gantry.Model.Networks;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
@@ -63,6 +64,7 @@ internal sealed class ServiceEndpoints
             {
                 Revision = task.Revision,
                 IsPortClosed = task.Observed.IsPortClosed,
+                Ports = task.Observed.Ports,
                 IsFallback = isFallback,
                 IsShared = endpoint.IsShared && sharedIds.Contains(task.Id),
             },
@@ -120,6 +122,11 @@ internal sealed record ServiceEndpoint(NodeId Node, string Address, bool IsShare
 
     /// <inheritdoc cref="ObservedTaskStatus.IsPortClosed"/>
     public bool IsPortClosed { get; init; }
+
+    /// <inheritdoc cref="ObservedTaskStatus.Ports"/>
+    public TaskPorts? Ports { get; init; }
+
+    public bool IsListening(IngressRoute route) => Ports?.IsListening(route.Port) == true;
 
     /// <summary>It gets traffic only from nodes that reach no manager. This holds for all endpoints of a service, or for none.</summary>
     public bool IsFallback { get; init; }

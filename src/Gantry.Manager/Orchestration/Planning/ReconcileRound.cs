@@ -120,7 +120,10 @@ internal static class ReconcileRound
         if (reconciled.Any(id => state.Find(id) is null))
             StackReconciler.ForgetUnusedNetworks(context.Tx);
         foreach (var stack in scope.GetStacks(state).TakeWhile(_ => !context.Tx.IsFull))
+        {
             ReleaseReconciler.Apply(context, stack);
+            NewRouteCheck.EndProven(context, stack);
+        }
     }
 
     /// <summary>

@@ -1,6 +1,5 @@
 using Gantry.Manager.State;
 using Gantry.Model.Certificates;
-using Gantry.Model.Ingress;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
@@ -31,9 +30,8 @@ internal static class RemovedEndpointFinder
     private static List<(string Host, string Prefix)> ListRoutes(List<ServiceSpec> services) =>
         [
             .. from route in services.SelectMany(service => service.Ingress)
-            from host in route.Hosts.DefaultIfEmpty("*")
-            from path in route.Paths.DefaultIfEmpty("/")
-            select (host, IngressRoute.ToPrefix(path)),
+            from address in route.ListAddresses()
+            select (address.Host ?? "*", address.Prefix),
         ];
 
     // A port that Gantry chooses is no promise to anybody outside.

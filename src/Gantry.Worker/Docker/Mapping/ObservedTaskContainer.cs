@@ -9,6 +9,7 @@ namespace Gantry.Worker.Docker.Mapping;
 internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
 {
     private const int HealthOutputLimit = 4096;
+    private const int MaxExposedPorts = 8;
 
     /// <summary>Whether the container's processes are frozen. It does not respond until it is resumed.</summary>
     public bool IsPaused { get; init; }
@@ -50,6 +51,9 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
     /// <summary>Whether the container was created with a limit of open files. Otherwise it inherits one at each start.</summary>
     public bool HasOpenFileLimit { get; init; }
 
+    /// <summary>The first few TCP ports that its image or its service exposes, in ascending order.</summary>
+    public IReadOnlyList<int> ExposedPorts { get; init; } = [];
+
     public static ObservedTaskContainer From(ContainerDetails details)
     {
         var state = details.State;
@@ -82,6 +86,7 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
                 orderby NetworkSubnetCalculator.IsIpv6(address)
                 select new TaskAddress(network.Key, address),
             ],
+            ExposedPorts = ListTcpPorts(details.Config.ExposedPorts?.Keys ?? []),
             SharesNetwork =
                 details.HostConfig.NetworkMode is { } mode
                 && (mode == "host" || mode.StartsWith("container:", StringComparison.Ordinal)),
@@ -114,6 +119,18 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
             "running" or "paused" or "restarting" => ContainerPhase.Running,
             _ => ContainerPhase.Exited,
         };
+
+    private static List<int> ListTcpPorts(IEnumerable<string> exposed) =>
+        [
+            .. exposed
+                .Select(ContainerPort.ParseExposed)
+                .OfType<ContainerPort>()
+                .Where(port => port.Protocol.Equals("tcp", StringComparison.OrdinalIgnoreCase))
+                .Select(port => port.Port)
+                .Distinct()
+                .Order()
+                .Take(MaxExposedPorts),
+        ];
 
     private static ContainerPhase ToPhase(ContainerState state) =>
         state.Running ? ContainerPhase.Running : ToPhase(state.Status);

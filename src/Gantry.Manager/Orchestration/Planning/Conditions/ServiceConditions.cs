@@ -1,5 +1,6 @@
 using Gantry.Manager.Orchestration.Reconcile;
 using Gantry.Manager.Orchestration.Reconcile.Restarts;
+using Gantry.Manager.Orchestration.Reconcile.Rollouts;
 using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
@@ -160,7 +161,30 @@ internal static class ServiceConditions
                 $"The container of {paused.Name} is paused.",
                 paused.Observed.At
             )
-            : FindIsolatedReplica(state, service);
+            : FindIsolatedReplica(state, service) ?? FindClosedRoute(state, service);
+    }
+
+    private static Condition? FindClosedRoute(Snapshot state, Service service)
+    {
+        if (service.FileSpec.Ingress.Count == 0 || service.Rollout is not null)
+            return null;
+        var tasks = state.GetTasks(service.Id).Where(task => task.IsInService).ToList();
+        var closed = service.FileSpec.Ingress.Where(route =>
+            tasks.TrueForAll(task => task.Observed.Ports?.IsListening(route.Port) == false)
+        );
+        if (tasks is not [var first, ..] || ClosedPortFormatter.Describe(first, closed) is not { } reason)
+            return null;
+        var since = service.RouteChange?.At > first.InServiceSince ? service.RouteChange.At : first.InServiceSince;
+        return Create(
+            service,
+            ConditionType.ServiceDegraded,
+            ConditionReason.PortClosed,
+            $"{first.Name}: {reason}.",
+            since
+        ) with
+        {
+            Fix = $"Correct the 'port' of the route and deploy again, or read: gantry logs {service.FullName}",
+        };
     }
 
     private static Condition? FindIsolatedReplica(Snapshot state, Service service) =>

@@ -271,6 +271,8 @@ internal static class DeploymentProgressRecorder
             };
         if (HasFailedUpdate(service))
             return progress with { State = DeploymentState.Failed, Blocked = service.HaltReason };
+        if (NewRouteCheck.FindFailure(context, service) is { } closed)
+            return progress with { State = DeploymentState.Failed, Blocked = closed.Reason };
         if (FindWait(context, service, progress) is { } waiting)
             return waiting;
         return progress.Done >= progress.Wanted && leaving == 0 && IsRolloutComplete(context, service)
@@ -300,7 +302,8 @@ internal static class DeploymentProgressRecorder
         {
             State = DeploymentState.Succeeded,
             IsJudgedByRequests =
-                service is { RequestCheck: { } check, Rollback: null } && check.RolloutStartedAt >= deployment.CreatedAt
+                service is { RequestCheck: { } check, Rollback: null, Release.MaxErrorRate: not null }
+                && check.RolloutStartedAt >= deployment.CreatedAt
                     ? check.IsJudged
                     : null,
         };
@@ -311,6 +314,7 @@ internal static class DeploymentProgressRecorder
 
     private static bool IsRolloutComplete(ReconcileContext context, Service service) =>
         HasItsPorts(context, service)
+        && !NewRouteCheck.IsWaiting(context, service)
         && (service.WantedReplicas == 0 || !RolloutProgressLimit.HasStepsLeft(service, service.Rollout));
 
     private static ServiceDeploymentProgress GetPendingProgress(

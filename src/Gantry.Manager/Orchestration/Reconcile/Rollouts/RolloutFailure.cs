@@ -38,7 +38,7 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
         var failed = slots.Select(s => FindFailedTask(service, s, judge)).OfType<ServiceTask>().ToList();
         return failed.Count > policy.MaxFailureRatio * slots.Count
             ? new RolloutFailure(failed[0], context.DescribeFailure(failed[0]))
-            : DetectStall(context, service, slots, rollout);
+            : NewRouteCheck.FindFailure(context, service) ?? DetectStall(context, service, slots, rollout);
     }
 
     /// <returns>
@@ -151,7 +151,8 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
         }
 
         var reason = stuck.IsInService
-            ? "it does not listen on its routed or published port. Check the port, and that the program listens on all addresses"
+            ? ClosedPortFormatter.Describe(stuck, service.FileSpec.Ingress)
+                ?? "it does not listen on its published port. Check the port, and that the program listens on all addresses"
             : stuck.Observed.Reason.TrimEnd('.');
         return new RolloutFailure(
             stuck,

@@ -233,7 +233,10 @@ internal static class RolloutReconciler
             service.Release.Strategy == ReleaseStrategy.BlueGreen
                 ? int.MaxValue
                 : Math.Max(context.SlotsAtATime(slots.Count), DisruptionBudget.GetMaxUnavailable(service));
-        var (underWay, canBegin) = (0, CanBeginSlot(context, service, slots));
+        var underWay = 0;
+        var canBegin = CanBeginSlot(context, service, slots);
+        if (CanOverlapWatch(context, service, slots))
+            max++;
         var trusted = CountTrustedSlots(context, service, slots, max);
         var judge = new StartupFailureJudge(context, service, service.UpdatedAt);
         foreach (var (index, slot) in slots.Index().TakeWhile(_ => underWay < max && !context.Tx.IsFull))
@@ -260,6 +263,24 @@ internal static class RolloutReconciler
             // The next slot waits for the new task of this one.
             underWay++;
         }
+    }
+
+    /// <summary>
+    /// Whether one more slot may begin, because a new task serves beside its old one, and is only watched for an early crash.
+    /// That stops no old task any sooner. Reserved memory or a database could make the next slot stop its old task first.
+    /// </summary>
+    private static bool CanOverlapWatch(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots)
+    {
+        if (context.IsPlan || service.Spec.Update is not null || service.Release.Strategy == ReleaseStrategy.BlueGreen)
+            return false;
+        if (!StartFirstPolicy.ShouldStartFirst(service) || WritableStorage.GetAll(service.Container).Any())
+            return false;
+        return slots.Any(slot =>
+            slot.FindOld(service.Revision) is { IsInService: true }
+            && slot.FindCurrent(service.Revision) is { IsInService: true, Reservation.MemoryBytes: 0 } next
+            && next.GetStableTime(TaskStabilityCheck.MinStableTime) > context.Now
+            && !AwaitsPort(context, next)
+        );
     }
 
     /// <summary>
@@ -395,14 +416,17 @@ internal static class RolloutReconciler
     }
 
     /// <summary>
-    /// Whether a task does not listen on its main port yet, while one of another revision does. A port that is
-    /// wrong for both holds nothing up.
+    /// Whether a task does not listen on the port of a new route yet, or on its main port while one of another revision does.
+    /// An unchanged port that is wrong for both holds nothing up.
     /// </summary>
     public static bool AwaitsPort(ReconcileContext context, ServiceTask task) =>
-        task.Observed.IsPortClosed
-        && context
-            .Tx.State.GetTasks(task.ServiceId)
-            .Any(other => other.Revision != task.Revision && StartFirstPolicy.AwaitsPort(other, task));
+        NewRouteCheck.Holds(context, task)
+        || (
+            task.Observed.IsPortClosed
+            && context
+                .Tx.State.GetTasks(task.ServiceId)
+                .Any(other => other.Revision != task.Revision && StartFirstPolicy.AwaitsPort(other, task))
+        );
 
     public static bool IsStable(ReconcileContext context, ServiceTask task, TimeSpan after)
     {

@@ -24,6 +24,7 @@ internal static class TaskStartupStatusFormatter
                 t.State is TaskState.Assigned or TaskState.Preparing
                 || t is { State: TaskState.Starting, Desired: DesiredTaskState.Running }
                 || RolloutReconciler.AwaitsPort(context, t)
+                || (t.IsInService && NewRouteCheck.IsWaiting(context, service))
             )
         );
         if (starting is not { NodeId: { } id } || context.Tx.State.Find(id) is not { } node)
@@ -43,8 +44,10 @@ internal static class TaskStartupStatusFormatter
         if (node.State != NodeState.Ready)
             return $"its node {node.Name} is unreachable";
 
+        if (ClosedPortFormatter.Describe(task, service.FileSpec.Ingress) is { } closed)
+            return closed;
         if (task.Observed.IsPortClosed)
-            return "it does not listen on its routed or published port yet";
+            return "it does not listen on its published port yet";
 
         // The progress changes many times a second, and is shown by the task itself.
         if (task.Observed.PullingSince is { } since)

@@ -8,8 +8,8 @@ using Gantry.Model.Stacks;
 namespace Gantry.Manager.Orchestration.Reconcile.Stacks;
 
 /// <summary>
-/// Follows the release of a stack: rolls the stack back when one of its services was rolled back, or a migration or an
-/// added service has failed. Deletes the record when every service has proved itself. Idempotent.
+/// Follows the release of a stack: rolls the stack back when one of its services was rolled back, or a migration, a
+/// new route or an added service has failed. Deletes the record when every service has proved itself. Idempotent.
 /// </summary>
 internal static class ReleaseReconciler
 {
@@ -66,6 +66,7 @@ internal static class ReleaseReconciler
         return migrations
             .Concat(rolledBack)
             .Concat(FindAddedFailures(context, stack, release, services))
+            .Concat(FindRouteFailures(context, release, services))
             .Where(failed => failed.Reason is not null && !WasChangedByHand(state, failed.Service, release))
             .Select(failed => new ReleaseFailure(failed.Service.Name, failed.Reason!))
             .FirstOrDefault();
@@ -86,6 +87,19 @@ internal static class ReleaseReconciler
         where release.Services.GetValueOrDefault(service.Name) is { Previous: null }
         where service is { FailureAction: UpdateFailureAction.Rollback, Spec.Mode.IsJob: false }
         select (service, FindStartFailure(context, service, deployment));
+
+    // A change of routes alone begins no update that could fail.
+    private static IEnumerable<(Service Service, string? Reason)> FindRouteFailures(
+        ReconcileContext context,
+        StackRelease release,
+        List<Service> services
+    ) =>
+        from service in services
+        where service is { RouteChange: not null, FailureAction: UpdateFailureAction.Rollback }
+        where
+            release.Services.ContainsKey(service.Name)
+            && release.Services.Values.Any(change => change.Previous is not null)
+        select (service, NewRouteCheck.FindFailure(context, service)?.Reason);
 
     private static string? FindStartFailure(ReconcileContext context, Service service, Deployment deployment)
     {

@@ -1,0 +1,75 @@
+using Gantry.Manager.State;
+using Gantry.Model.Ingress;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Endpoints;
+
+/// <summary>Keeps the requests of a changed route where they were, until its port listens. See decision 0082. Pure.</summary>
+internal static class ServedRouteSelector
+{
+    /// <summary>
+    /// Returns the routes of a service. One that moves to another service of the stack stays with the old one until the new one
+    /// listens.
+    /// </summary>
+    public static IReadOnlyList<IngressRoute> SelectRoutes(
+        Service service,
+        IEnumerable<(Service Service, IReadOnlyList<ServiceEndpoint> Endpoints)> routed
+    )
+    {
+        if (service.RouteChange is null)
+            return service.FileSpec.Ingress;
+
+        var routes = service.FileSpec.Ingress.ToList();
+        var changed = routed.Where(s => s.Service.Stack == service.Stack && s.Service.RouteChange is not null).ToList();
+        foreach (var (target, endpoints) in changed)
+        {
+            foreach (var route in target.GetNewRoutes().Where(route => !endpoints.Any(e => e.IsListening(route))))
+            {
+                var source = changed
+                    .Find(s => s.Endpoints.Count > 0 && FindPrevious(s.Service, route) is not null)
+                    .Service;
+                if (source is null || source.Id == target.Id)
+                    continue;
+                if (service.Id == target.Id)
+                    routes.Remove(route);
+                else if (service.Id == source.Id)
+                    routes.Add(
+                        FindPrevious(source, route)! with
+                        {
+                            Hosts = route.Hosts,
+                            Paths = route.Paths,
+                            Tls = route.Tls,
+                        }
+                    );
+            }
+        }
+
+        return routes;
+    }
+
+    /// <summary>Returns the version of a route whose port and protocol apply to one container.</summary>
+    public static IngressRoute SelectVersion(
+        Snapshot state,
+        Service service,
+        ServiceEndpoint endpoint,
+        IngressRoute route
+    )
+    {
+        var ofRevision = FindOverlap(endpoint.FindPreviousSpec(state, service)?.Ingress, route) ?? route;
+        var previous = FindOverlap(service.RouteChange?.Previous, route);
+        var keepsPrevious = previous is not null && !endpoint.IsListening(ofRevision) && endpoint.IsListening(previous);
+        var selected = keepsPrevious ? previous! : ofRevision;
+        return selected.Port == 0 && endpoint.Ports?.Resolve(selected.Port) is { } exposed
+            ? selected with
+            {
+                Port = exposed,
+            }
+            : selected;
+    }
+
+    private static IngressRoute? FindPrevious(Service service, IngressRoute route) =>
+        service.RouteChange?.Previous.FirstOrDefault(old => old.Covers(route));
+
+    private static IngressRoute? FindOverlap(IReadOnlyList<IngressRoute>? routes, IngressRoute route) =>
+        routes?.FirstOrDefault(other => other.NeedsTasks() && other.Claims.Intersect(route.Claims).Any());
+}
