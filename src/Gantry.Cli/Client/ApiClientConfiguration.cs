@@ -22,6 +22,9 @@ internal sealed record ApiClientConfiguration(
     /// </summary>
     public Action<string>? KeepAuthority { get; init; }
 
+    /// <summary>Finds the CA if none is given. Null if the token cannot do that.</summary>
+    public TokenTrust? Trust { get; init; }
+
     /// <summary>The addresses of further managers, which the cluster has reported.</summary>
     public IReadOnlyList<ApiAddress> Managers { get; init; } = [];
 

@@ -1,10 +1,11 @@
 using Gantry.Cli.Output;
+using Gantry.Model.Users;
 
 namespace Gantry.Cli.Client;
 
 /// <summary>
 /// Chooses the server for a command. The first of these that is given: <c>--host</c>, <c>--context</c>,
-/// <c>GANTRY_HOST</c>, <c>GANTRY_CONTEXT</c>, the current context, the default socket. <c>GANTRY_TOKEN</c> replaces the
+/// <c>GANTRY_HOST</c>, <c>GANTRY_CONTEXT</c>, the cluster of <c>GANTRY_TOKEN</c>, the current context, the default socket. <c>GANTRY_TOKEN</c> replaces the
 /// identity of any of them.
 /// </summary>
 internal static class ApiClientConfigurationResolver
@@ -19,20 +20,43 @@ internal static class ApiClientConfigurationResolver
             context = host is null && getVariable("GANTRY_CONTEXT") is { Length: > 0 } chosen ? chosen : null;
         }
 
-        var target = host is not null ? FromHost(host, getVariable) : FromContext(context, getVariable);
-        return WithToken(target with { IsExplicit = host is not null || context is not null }, getVariable);
+        if (host is not null)
+            return WithToken(FromHost(host, getVariable) with { IsExplicit = true }, getVariable);
+        if (context is not null)
+            return WithToken(FromContext(context, getVariable) with { IsExplicit = true }, getVariable);
+        return WithToken(FindByToken(getVariable) ?? FromContext(name: null, getVariable), getVariable);
+    }
+
+    /// <returns>Null unless <c>GANTRY_TOKEN</c> locates its cluster.</returns>
+    private static ApiClientConfiguration? FindByToken(Func<string, string?> getVariable)
+    {
+        if (ClusterLocator.FromToken(getVariable("GANTRY_TOKEN")?.Trim() ?? "") is not { } locator)
+            return null;
+
+        // A context of the same cluster is what the projects of this machine remember.
+        var contexts = CliContextFile.FromEnvironment(getVariable).Load();
+        var known = contexts
+            .Contexts.OrderByDescending(c => c.Name == contexts.Current)
+            .FirstOrDefault(c => c.Addresses.Intersect(locator.Addresses).Any());
+        var target = known is null
+            ? new ApiClientConfiguration(
+                [.. locator.Addresses.Select(ApiAddress.Parse)],
+                CertificateAuthority: ReadAuthority(getVariable)
+            )
+            : FromContext(known.Name, getVariable);
+        return target with { IsExplicit = true };
     }
 
     private static ApiClientConfiguration WithToken(ApiClientConfiguration target, Func<string, string?> getVariable)
     {
-        if (getVariable("GANTRY_TOKEN") is { Length: > 0 } token)
+        if (getVariable("GANTRY_TOKEN")?.Trim() is { Length: > 0 } token)
             target = target with { Token = token, IsTokenFromEnvironment = true };
         if (target.Token?.Any(c => c is <= ' ' or > '~') == true)
             throw CliException.CreateUsageError(
                 "The token contains invalid characters.",
                 "Copy the complete token without line breaks. Store it in a context with gantry context add --token-file, or set GANTRY_TOKEN."
             );
-        return target;
+        return target with { Trust = TokenTrust.FromToken(target.Token) };
     }
 
     private static ApiClientConfiguration FromHost(string host, Func<string, string?> getVariable)

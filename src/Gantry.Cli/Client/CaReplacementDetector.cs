@@ -3,6 +3,8 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Gantry.Client;
 using Gantry.Model.Certificates;
+using Gantry.Model.Ids;
+using Gantry.Model.Users;
 
 namespace Gantry.Cli.Client;
 
@@ -28,13 +30,15 @@ internal static class CaReplacementDetector
     }
 
     /// <param name="connection">A separate connection to the same server, verified in the same way.</param>
+    /// <param name="token">The token for which the server is asked to vouch.</param>
     /// <returns>
-    /// The CA of the server's certificate, PEM. Null if the server did not return it; the next command asks again.
+    /// The CA of the server's certificate. Null if the server did not return it; the next command asks again.
     /// </returns>
-    public static async Task<string?> FindAsync(
+    public static async Task<PresentedAuthority?> FindAsync(
         Stream connection,
         string host,
         X509Certificate2 server,
+        CredentialId? token,
         CancellationToken ct
     )
     {
@@ -44,13 +48,21 @@ internal static class CaReplacementDetector
                 new ApiRequest<Stream>(HttpMethod.Get, "/v1/link/authority"),
                 host
             );
+            if (token is not null)
+                request.Headers.Add(ClusterLocator.TokenHeader, $"{token}");
             await using var answer = await HttpExchange.SendAsync(connection, request, ct);
             var bytes = new byte[MaxCaBundleBytes];
             var length = await answer.Body.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
             var presented = new X509Certificate2Collection();
             if (answer.Response.IsSuccessStatusCode)
                 presented.ImportFromPem(Encoding.ASCII.GetString(bytes, 0, length));
-            return presented.FirstOrDefault(authority => HasSigned(authority, server))?.ExportCertificatePem();
+            if (presented.FirstOrDefault(authority => HasSigned(authority, server)) is not { } issuer)
+                return null;
+            return new PresentedAuthority(
+                issuer.ExportCertificatePem(),
+                Convert.ToHexStringLower(SHA256.HashData(issuer.RawData)),
+                answer.FindHeader(ClusterLocator.ProofHeader)
+            );
         }
         catch (Exception ex) when (ex is IOException or CryptographicException)
         {

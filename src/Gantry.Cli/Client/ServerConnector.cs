@@ -67,32 +67,40 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
     /// <summary>Asks a server that is not trusted yet for its cluster's CA. Nothing is sent to it.</summary>
     /// <returns>The CA certificate, in PEM format. Use it only after the user has confirmed its fingerprint.</returns>
     /// <exception cref="CliException">The server is unreachable, or is not a Gantry server.</exception>
-    public async Task<string> ReadAuthorityAsync(ApiAddress.Https address, CancellationToken ct)
+    public async Task<string> ReadAuthorityAsync(ApiAddress.Https address, CancellationToken ct) =>
+        (await FindAuthorityAsync(address, ct))?.Pem
+        ?? throw new CliException(ExitCode.Unreachable, $"{address} is not a Gantry server.", AddressHint);
+
+    /// <returns>Null if the server's certificate is not from the CA of a cluster.</returns>
+    private async Task<PresentedAuthority?> FindAuthorityAsync(ApiAddress.Https address, CancellationToken ct)
     {
+        var options = new SslClientAuthenticationOptions
+        {
+            TargetHost = address.Host,
+
+            // The certificate cannot be verified yet: the user or the token recognizes its CA.
+            RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
+        };
         try
         {
-            await using var tls = await TimeoutRunner.RunAsync(
+            return await TimeoutRunner.RunAsync(
                 ConnectTimeout,
                 time,
-                token =>
-                    OpenTlsAsync(
-                        address,
-                        new SslClientAuthenticationOptions
-                        {
-                            TargetHost = address.Host,
-
-                            // The certificate cannot be verified yet: the user compares the fingerprint of its CA.
-                            RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
-                        },
-                        token
-                    ),
+                async token =>
+                {
+                    await using var tls = await OpenTlsAsync(address, options, token);
+                    return tls.RemoteCertificate is X509Certificate2 server
+                        ? await CaReplacementDetector.FindAsync(
+                            tls,
+                            address.Authority,
+                            server,
+                            target.Trust?.TokenId,
+                            token
+                        )
+                        : null;
+                },
                 ct
             );
-            if (
-                tls.RemoteCertificate is X509Certificate2 server
-                && await CaReplacementDetector.FindAsync(tls, address.Authority, server, ct) is { } authority
-            )
-                return authority;
         }
         catch (SocketException ex)
         {
@@ -107,8 +115,17 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
                 ex
             );
         }
+    }
 
-        throw new CliException(ExitCode.Unreachable, $"{address} is not a Gantry server.", AddressHint);
+    // A server with a public certificate presents no CA, and is verified with the machine's roots.
+    private async Task EstablishTrustAsync(ApiAddress.Https address, TokenTrust trust, CancellationToken ct)
+    {
+        if (await FindAuthorityAsync(address, ct) is { } presented && !trust.TryAccept(presented))
+            throw new CliException(
+                ExitCode.Unreachable,
+                $"{address} has another CA than the token names, and does not know the token. The token was not sent.",
+                "It belongs to another cluster, or is no longer valid. Create a new one with: gantry token create"
+            );
     }
 
     /// <returns>The attempts in the order of the addresses, once one has succeeded or all have failed.</returns>
@@ -164,7 +181,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
                 $"The certificate of {address} is not trusted: {ex.Message}",
                 ex.Message.Contains(nameof(SslPolicyErrors.RemoteCertificateNameMismatch), StringComparison.Ordinal)
                     ? "Use the address that the server advertises, or start the server with this one in --tls-san."
-                    : "Add the server's CA to the context: gantry context update NAME --ca FILE",
+                    : $"Log in with 'gantry login {address}'. For a script, set only GANTRY_TOKEN, to the result of 'gantry token create'.",
                 ex
             );
         }
@@ -197,6 +214,8 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
 
     private async Task<Stream> OpenAndFollowAsync(ApiAddress.Https address, CancellationToken ct)
     {
+        if (target is { CertificateAuthority: null, Trust: { Authority: null } trust })
+            await EstablishTrustAsync(address, trust, ct);
         var tls = await OpenTlsInTimeAsync(address, ct);
         if (
             target is { KeepAuthority: { } save, CertificateAuthority: { } known }
@@ -218,8 +237,8 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
         try
         {
             await using var other = await OpenTlsInTimeAsync(address, ct);
-            if (await CaReplacementDetector.FindAsync(other, address.Authority, server, ct) is { } next)
-                save(next);
+            if (await CaReplacementDetector.FindAsync(other, address.Authority, server, token: null, ct) is { } next)
+                save(next.Pem);
         }
         catch (Exception ex) when (ex is CliException or IOException or SocketException or AuthenticationException)
         {
@@ -302,7 +321,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
             ApplicationProtocols = [SslApplicationProtocol.Http11],
             CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
         };
-        if (target.CertificateAuthority is not { } pem)
+        if ((target.CertificateAuthority ?? target.Trust?.Authority) is not { } pem)
             return options;
 
         var policy = new X509ChainPolicy

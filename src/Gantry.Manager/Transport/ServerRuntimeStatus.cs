@@ -17,6 +17,9 @@ internal sealed record ServerRuntimeStatus(
     /// <summary>Returns the metrics of this manager's etcd member in the Prometheus text format; none without one.</summary>
     public Func<CancellationToken, Task<string>> ReadEtcdMetrics { get; init; } = _ => Task.FromResult("");
 
+    /// <summary>The URL of the API that this server advertises.</summary>
+    public string ApiAddress { get; init; } = "https://localhost:4000";
+
     /// <summary>Returns the URL of the web UI.</summary>
     public Func<string> PageAddress { get; init; } = () => "";
 }

@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
+using System.Text;
 using Gantry.Model.Ids;
 
 namespace Gantry.Model.Users;
@@ -9,11 +11,15 @@ public sealed record EncodedCredential(CredentialKind Kind, CredentialId Id, str
 {
     private const int SecretLength = 64;
 
+    /// <summary>The encoded <see cref="ClusterLocator"/> after the secret, with its separator; empty without one.</summary>
+    public string Suffix { get; init; } = "";
+
     public static bool TryParse(string text, [NotNullWhen(true)] out EncodedCredential? credential)
     {
         credential = null;
+        var start = text.Split(ClusterLocator.Separator)[0];
         if (
-            text.Split('-') is not ["gantry", var kind, var id, var secret]
+            start.Split('-') is not ["gantry", var kind, var id, var secret]
             || !RandomId.TryParse(id, out var parsed)
             || secret.Length != SecretLength
             || !secret.All(char.IsAsciiHexDigitLower)
@@ -21,12 +27,15 @@ public sealed record EncodedCredential(CredentialKind Kind, CredentialId Id, str
             return false;
         if (ParseKind(kind) is not { } known)
             return false;
-        credential = new EncodedCredential(known, new CredentialId(parsed), secret);
+        credential = new EncodedCredential(known, new CredentialId(parsed), secret) { Suffix = text[start.Length..] };
         return true;
     }
 
+    /// <summary>Returns the <see cref="Credential.SecretHash"/>. It covers the suffix, so only the whole text is valid.</summary>
+    public byte[] ComputeSecretHash() => SHA256.HashData(Encoding.UTF8.GetBytes(Secret + Suffix));
+
     /// <summary>Includes the secret: never log it.</summary>
-    public override string ToString() => $"gantry-{FormatKind(Kind)}-{Id}-{Secret}";
+    public override string ToString() => $"gantry-{FormatKind(Kind)}-{Id}-{Secret}{Suffix}";
 
     private static CredentialKind? ParseKind(string word) =>
         word switch

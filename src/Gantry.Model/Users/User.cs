@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 using Gantry.Model.Secrets;
 
 namespace Gantry.Model.Users;
@@ -39,6 +40,10 @@ public sealed record User(string Name, IReadOnlyList<RoleGrant> Roles, DateTimeO
 
     /// <summary>Whether the first single sign-on with the name as its verified email address becomes this user.</summary>
     public bool IsInvited { get; init; }
+
+    /// <summary>Whether it was created as the owner of a token, for an administrator who is no user.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsForTokens { get; init; }
 
     /// <summary>Null: no JWT acts as this user.</summary>
     public IReadOnlyList<TrustRule>? TrustRules { get; init; }

@@ -70,6 +70,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
                 )
         )
         {
+            ApiAddress = node.Settings.ManagerAddress,
             PageAddress = () => host.Listeners.PageAddress,
             ReadEtcdMetrics = ct => _router.Follower?.ReadEtcdMetricsAsync(ct) ?? Task.FromResult(""),
         };

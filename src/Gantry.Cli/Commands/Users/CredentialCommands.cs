@@ -16,7 +16,7 @@ internal static class CredentialCommands
             CreateCreate(
                 shared,
                 CredentialKind.Token,
-                "Create an API token and print it. The token is only shown once"
+                "Create an API token and print it once. It includes the address of the cluster, so CI needs only GANTRY_TOKEN"
             ),
             CreateLs(shared),
             CreateRevoke(shared)
@@ -38,7 +38,8 @@ internal static class CredentialCommands
         var name = new Argument<string>("NAME") { Description = "Name that describes the purpose, for example ci" };
         var user = new Option<string?>("--user")
         {
-            Description = "Create the credential for this user (default: you)",
+            Description =
+                "Create the credential for this user (default: you; without a login, a user of the same name)",
             HelpName = "USER",
         };
         var roles = UserCommands.CreateRoleOption(

@@ -9,6 +9,7 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Model.Secrets;
+using Gantry.Model.Users;
 using Gantry.Wire;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -44,6 +45,11 @@ internal sealed class WorkerApiRoutes(
             {
                 http.Response.ContentType = MediaTypeNames.Text.Plain;
                 http.Response.Headers[ClusterIdHeader.Cluster] = store.Current.Settings.ClusterId.ToString();
+                if (FindToken(http) is { } token)
+                    http.Response.Headers[ClusterLocator.ProofHeader] = ClusterLocator.ComputeProof(
+                        [.. token.SecretHash],
+                        authority.Fingerprint
+                    );
                 return http.Response.WriteAsync(authority.CertificatePem, ct);
             }
         );
@@ -148,6 +154,11 @@ internal sealed class WorkerApiRoutes(
                 await JoinStreamAsync(http, await managerClient.OpenImageStreamAsync(node, ct), ct)
         );
     }
+
+    private Credential? FindToken(HttpContext http) =>
+        RandomId.TryParse($"{http.Request.Headers[ClusterLocator.TokenHeader]}", out var id)
+            ? store.Current.Find(new CredentialId(id))
+            : null;
 
     private void MapNodeRoute(
         ApiRouteTable routes,

@@ -45,7 +45,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
         store.Current.Find(encoded.Id) is { } credential
         && credential.Kind == encoded.Kind
         && !credential.IsPollOnly
-        && CryptographicOperations.FixedTimeEquals([.. credential.SecretHash], ComputeHash(encoded.Secret))
+        && CryptographicOperations.FixedTimeEquals([.. credential.SecretHash], encoded.ComputeSecretHash())
             ? UserAccessResolver.Resolve(store.Current, credential, time.GetUtcNow())
             : null;
 
@@ -132,12 +132,15 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
         }
     }
 
+    /// <param name="user">Null for one of the credential's name; see <see cref="TokenOwnerWriter"/>.</param>
+    /// <param name="locator">Appended to a token; null for none.</param>
     /// <returns>The credential and its text, which is never shown again.</returns>
     public async ValueTask<(Credential, EncodedCredential)> CreateAsync(
-        string user,
+        string? user,
         CreateCredentialRequest request,
         RequestContext call,
-        CancellationToken ct
+        CancellationToken ct,
+        ClusterLocator? locator = null
     )
     {
         if (request.Kind is not (CredentialKind.Token or CredentialKind.AccessKey))
@@ -157,7 +160,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             throw ApiProblemFactory.CreateRefused("Only an access key can be limited to polls.");
         if (LabelValidator.Validate("A token", request.Labels) is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
-        return await AddAsync(user, request, EventType.CredentialCreated, call, ct);
+        return await AddAsync(user, request, EventType.CredentialCreated, call, ct, locator);
     }
 
     /// <summary>Creates a session or token for a user who has been authenticated.</summary>
@@ -228,19 +231,24 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
         );
 
     private ValueTask<(Credential, EncodedCredential)> AddAsync(
-        string user,
+        string? owner,
         CreateCredentialRequest request,
         string type,
         RequestContext call,
-        CancellationToken ct
+        CancellationToken ct,
+        ClusterLocator? locator = null
     )
     {
         var (kind, name) = (request.Kind, request.Name);
+        var user = owner ?? name;
         var encoded = new EncodedCredential(
             kind,
             ids.CreateCredentialId(),
             Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes))
-        );
+        )
+        {
+            Suffix = locator?.ToSuffix() ?? "",
+        };
         var now = time.GetUtcNow();
         var created = new Credential(encoded.Id, kind, user, name, now, now.AddSeconds(request.LifeSeconds))
         {
@@ -248,15 +256,17 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             IsPollOnly = request.IsPollOnly,
             IsFromLogin = type == EventType.UserLoggedIn,
             Labels = request.Labels ?? ReadOnlyDictionary<string, string>.Empty,
-            SecretHash = ComputeHash(encoded.Secret),
+            SecretHash = encoded.ComputeSecretHash(),
             Secret = kind == CredentialKind.AccessKey ? cipher.Seal(Encoding.ASCII.GetBytes(encoded.Secret)) : [],
         };
         return store.UpdateAsync(
             tx =>
             {
+                if (owner is null)
+                    TokenOwnerWriter.Put(tx, created, call.Actor);
                 if (tx.State.FindUser(user) is null)
                     throw ApiProblemFactory.CreateRefused(
-                        $"User '{user}' not found. A token must belong to a user: name one with --user. List users with 'gantry user ls'."
+                        $"User '{user}' not found. List users with 'gantry user ls'."
                     );
                 foreach (var old in tx.State.Credentials.Where(c => TokenConditions.IsForgotten(c, now)).ToList())
                     tx.Remove(old);
@@ -276,6 +286,4 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             ct
         );
     }
-
-    private static byte[] ComputeHash(string secret) => SHA256.HashData(Encoding.ASCII.GetBytes(secret));
 }

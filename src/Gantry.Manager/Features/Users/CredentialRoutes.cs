@@ -1,11 +1,13 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Settings;
 using Gantry.Model.Users;
+using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Users;
 
@@ -13,6 +15,7 @@ namespace Gantry.Manager.Features.Users;
 internal sealed class CredentialRoutes(
     StateStore store,
     ServerRuntimeStatus server,
+    ClusterCertificateAuthority authority,
     CredentialOperations credentialOperations,
     LoginEndpoint logins
 ) : IApiRoutes
@@ -90,11 +93,13 @@ internal sealed class CredentialRoutes(
                     throw ApiProblemFactory.CreateForbidden(
                         $"{request.Actor} can only create their own tokens. Leave out the user, or ask an administrator."
                     );
+                var isUser = UserOperations.IsValidName(request.Caller.Name);
                 var (created, encoded) = await credentialOperations.CreateAsync(
-                    body.User ?? request.Caller.Name,
+                    body.User ?? (isUser || request.Caller.Access < AccessLevel.Admin ? request.Caller.Name : null),
                     body,
                     request.Context,
-                    request.Aborted
+                    request.Aborted,
+                    body.Kind == CredentialKind.Token ? Locate(request.Http, request.Caller) : null
                 );
                 return new NewCredential(UserItemMapper.ToItem(created), encoded.ToString());
             }
@@ -123,6 +128,24 @@ internal sealed class CredentialRoutes(
                 );
             }
         );
+    }
+
+    // The address that the caller has used comes first: the advertised one may be private.
+    private ClusterLocator Locate(HttpContext http, Caller caller)
+    {
+        var addresses = store.Current.GetManagerAddresses(server.ApiAddress);
+        if (
+            http.Request.IsHttps
+            && Uri.TryCreate($"https://{http.Request.Host}", UriKind.Absolute, out var used)
+            && !used.IsLoopback
+        )
+        {
+            // The web UI has a port of its own.
+            var port = caller.IsBrowser ? new Uri(server.ApiAddress).Port : used.Port;
+            addresses.Insert(0, $"https://{used.Host}:{port}");
+        }
+
+        return new ClusterLocator(authority.Fingerprint, [.. addresses.Distinct()]);
     }
 
     // A new credential could have all of the user's permissions and outlive the limited one.

@@ -272,7 +272,7 @@ public sealed class AttackTests
 
         // S08: only the hash of a random secret is kept, so a copy of the store tells nothing of it.
         var retained = Encoding.UTF8.GetString(JsonWithoutDefaults.WriteBytes(rig.Store.Current.Credentials.Single()));
-        Assert.DoesNotContain(token.Split('-')[^1], retained, StringComparison.Ordinal);
+        Assert.DoesNotContain(token.Split('.')[0].Split('-')[^1], retained, StringComparison.Ordinal);
     }
 
     /// <summary>S14, S15 and S16: browsers send cookies along with what other sites' pages ask for.</summary>
