@@ -39,9 +39,15 @@ internal sealed class ComposeReadPipeline(
         if (Parse() is not { } documents)
             return null;
         var services = documents.Select(document => document.Find("services")?.Value).OfType<YamlNode.Mapping>();
+        var secrets =
+            from section in documents.Select(document => document.Find("secrets")?.Value).OfType<YamlNode.Mapping>()
+            from entry in section.Entries
+            where entry.Value is not YamlNode.Mapping keys || (keys["external"] ?? keys["name"]) is null
+            select entry.Key;
         return new ComposeOutline(
             ResolveStackName(stackName, documents),
-            [.. services.SelectMany(all => all.Entries).Select(entry => entry.Key)]
+            [.. services.SelectMany(all => all.Entries).Select(entry => entry.Key)],
+            [.. secrets]
         );
     }
 

@@ -25,4 +25,5 @@ public static class ComposeReader
 }
 
 /// <summary>The name of a stack and those of its services, without the ones of included files.</summary>
-public sealed record ComposeOutline(string Name, IReadOnlyList<string> Services);
+/// <param name="Secrets">The keys of the secrets that are named after the stack.</param>
+public sealed record ComposeOutline(string Name, IReadOnlyList<string> Services, IReadOnlyList<string> Secrets);

@@ -7,7 +7,8 @@ namespace Gantry.Compose.Mapping;
 internal static class SecretSourceParser
 {
     /// <summary>Checks that there is exactly one source.</summary>
-    public static void Check(YamlValue resource, IReadOnlyList<string> sources)
+    /// <param name="alternative">Is appended to the hint for a missing source.</param>
+    public static void Check(YamlValue resource, IReadOnlyList<string> sources, string alternative = "")
     {
         // A value that is neither a mapping nor null was already reported.
         if (resource.Node is not YamlNode.Mapping && !resource.Node.IsNull)
@@ -17,7 +18,7 @@ internal static class SecretSourceParser
             resource.ReportError(
                 "no_source",
                 $"{resource.Path} has no source for its value.",
-                $"Add one of {string.Join(", ", sources)}, or `external: true`."
+                $"Add one of {string.Join(", ", sources)}, or `external: true`.{alternative}"
             );
         else if (specified.Count > 1)
             resource.ReportError(

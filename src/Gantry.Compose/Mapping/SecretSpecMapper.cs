@@ -12,6 +12,8 @@ internal static class SecretSpecMapper
         "secrets.*.x-gantry",
         new Dictionary<string, Action<ImmutableRecordBuilder<SecretSpec>, YamlValue>>
         {
+            ["generate"] = static (d, v) => d.Value = d.Value with { GeneratedLength = v.ReadInt(min: 1) },
+            ["stored"] = static (d, v) => d.Value = d.Value with { IsStored = v.ReadBool() ?? false },
             ["unchecked"] = static (d, v) => d.Value = d.Value with { IsUnchecked = v.ReadBool() ?? false },
             ["variable"] = static (d, v) => d.Value = d.Value with { Variable = v.ReadNonEmptyString() },
         }
@@ -38,8 +40,14 @@ internal static class SecretSpecMapper
     {
         var builder = new ImmutableRecordBuilder<SecretSpec>(new SecretSpec(""));
         Table.Read(value, builder);
+        if (builder.Value is { IsStored: true } or { GeneratedLength: not null })
+            return ToStored(builder.Value, value);
         if (!builder.Value.External)
-            SecretSourceParser.Check(value, Sources);
+            SecretSourceParser.Check(
+                value,
+                Sources,
+                " For a value from 'gantry secret set', add `x-gantry: {stored: true}`."
+            );
         else if (builder.Value.Driver is not null)
             value.ReportError(
                 "external_conflict",
@@ -55,5 +63,23 @@ internal static class SecretSpecMapper
         if (builder.Value is { File: null, Variable: not null })
             value.ReportError("conflict", $"{value.Path} names a variable, but no file that has it.", "Add `file`.");
         return builder.Value;
+    }
+
+    // A file or a variable may stand beside it, so that Compose can still run the project.
+    private static SecretSpec ToStored(SecretSpec secret, YamlValue value)
+    {
+        if (secret is not { External: false, Driver: null, DriverOptions: null, Variable: null })
+            value.ReportError(
+                "conflict",
+                $"{value.Path} is stored for the stack, so it cannot have external, driver or x-gantry.variable.",
+                "Remove that key, or remove `stored` and `generate`."
+            );
+        if (secret.GeneratedLength > SecretGenerator.MaxLength)
+            value.ReportError(
+                "bad_number",
+                $"{value.Path}.x-gantry.generate must be at most {SecretGenerator.MaxLength}.",
+                "It is the number of characters, for example 32."
+            );
+        return secret with { IsStored = true, File = null, Environment = null };
     }
 }

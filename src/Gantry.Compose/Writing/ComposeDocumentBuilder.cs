@@ -144,8 +144,10 @@ internal static class ComposeDocumentBuilder
                 .Add("file", secret.File is not null, () => WriteText(secret.File!))
                 .Add("labels", secret.Labels.Count > 0, () => WriteTexts(secret.Labels))
                 .Add("template_driver", secret.TemplateDriver is not null, () => WriteText(secret.TemplateDriver!))
-                .Add("x-gantry", secret.Variable is not null || secret.IsUnchecked, () =>
+                .Add("x-gantry", secret.Variable is not null || secret.IsUnchecked || secret.IsStored, () =>
                     new JsonObject()
+                        .Add("generate", secret.GeneratedLength is not null, () => secret.GeneratedLength)
+                        .Add("stored", secret is { IsStored: true, GeneratedLength: null }, () => true)
                         .Add("unchecked", secret.IsUnchecked, () => true)
                         .Add("variable", secret.Variable is not null, () => WriteText(secret.Variable!))
                 );

@@ -66,6 +66,10 @@ internal static class CrossStackReferenceFinder
         return [Privilege.Create($"services.{service}.image: {image}", PrivilegeField.ExternalImages, repository)];
     }
 
+    /// <summary>Whether the secret or config is the stack's own, or would be if it were created.</summary>
+    public static bool BelongsTo(Snapshot state, string stack, SecretKind kind, string name) =>
+        state.FindSecret(kind, name) is { } existing ? existing.Stack == stack : IsOwnName(state, stack, name);
+
     private static IEnumerable<Privilege> FindNetworks(Snapshot state, StackSpec stack)
     {
         foreach (var network in stack.Networks)
@@ -211,9 +215,6 @@ internal static class CrossStackReferenceFinder
 
         return true;
     }
-
-    private static bool BelongsTo(Snapshot state, string stack, SecretKind kind, string name) =>
-        state.FindSecret(kind, name) is { } existing ? existing.Stack == stack : IsOwnName(state, stack, name);
 
     // A volume that exists on a node is used as it is.
     private static bool HasDataOfOthers(Snapshot state, string stack, string volume)

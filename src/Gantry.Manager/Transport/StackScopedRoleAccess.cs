@@ -9,6 +9,6 @@ internal enum StackScopedRoleAccess
     /// <summary>The response contains only the caller's stacks.</summary>
     Filtered,
 
-    /// <summary>The required role in any stack grants access, because deploys need the route.</summary>
+    /// <summary>The required role in any stack grants access, because deploys need the route, or it checks the stack itself.</summary>
     Any,
 }

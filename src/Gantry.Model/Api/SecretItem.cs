@@ -6,7 +6,7 @@ namespace Gantry.Model.Api;
 
 /// <summary>A secret or config.</summary>
 /// <param name="Version">The newest version.</param>
-/// <param name="Stack">The stack whose files define it; null if it was created by hand.</param>
+/// <param name="Stack">The stack that it belongs to; null if it was created by hand for any stack.</param>
 /// <param name="UsedBy">Full names of the services that use it.</param>
 public sealed record SecretItem(
     string Name,
@@ -22,6 +22,10 @@ public sealed record SecretItem(
     /// writes missing bytes now as null and now as an empty text.
     /// </summary>
     public string? Value { get; init; }
+
+    /// <summary>Whether it belongs to a stack whose files do not have its value.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsStored { get; init; }
 
     /// <summary>The older version whose value the newest one has again, after a rollback. Null otherwise.</summary>
     public int? RestoredVersion { get; init; }
@@ -62,4 +66,9 @@ public sealed record PutSecretRequest(
     byte[] Value,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
         IReadOnlyDictionary<string, string>? Labels = null
-);
+)
+{
+    /// <summary>The stack that a new one belongs to, which need not exist yet. Its name must begin with <c>STACK_</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Stack { get; init; }
+}

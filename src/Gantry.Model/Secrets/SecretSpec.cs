@@ -35,6 +35,14 @@ public sealed record SecretSpec(string Name, bool External = false)
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
 
+    /// <summary>Whether only the cluster has its value: from <c>secret set</c>, or generated. It belongs to the stack.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsStored { get; init; }
+
+    /// <summary>The length of the random value that a stored secret gets if it has none. Null: a user must set it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? GeneratedLength { get; init; }
+
     /// <summary>Whether its value may be empty, or encrypted by a program that Gantry does not run.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsUnchecked { get; init; }

@@ -20,9 +20,13 @@ public sealed record StoredSecretVersion(
 ) : IEncryptedObject
 {
     /// <summary>
-    /// The stack whose files define it, and with which it is removed; null if it was created by hand.
+    /// The stack that it belongs to; null if it was created by hand for any stack.
     /// </summary>
     public string? Stack { get; init; }
+
+    /// <summary>No file has its value, so it stays as long as the volumes of its stack. See <see cref="SecretSpec.IsStored"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsStored { get; init; }
 
     /// <summary>The older version whose value it has, after a rollback. Null otherwise.</summary>
     public int? RestoredVersion { get; init; }

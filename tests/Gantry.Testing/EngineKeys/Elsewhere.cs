@@ -112,6 +112,8 @@ internal sealed record Elsewhere(string Key, string Where, string Test)
         new("x-gantry.node", Placed, "SingleHostTests.cs"),
         new("x-gantry.files", "in the container", "FileMergeTests.cs"),
         new("x-gantry.keep_encrypted", "in the container", "SecretValueTests.cs"),
+        new("secrets.*.x-gantry.generate", "in the container", "StoredSecretTests.cs"),
+        new("secrets.*.x-gantry.stored", "in the container", "StoredSecretTests.cs"),
         new("secrets.*.x-gantry.unchecked", "in the container", "SecretValueTests.cs"),
         new("secrets.*.x-gantry", "in the container", "SopsTests.cs"),
         new("secrets.*.labels", "in `gantry secret inspect`", "SecretTests.cs"),

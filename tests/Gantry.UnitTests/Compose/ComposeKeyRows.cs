@@ -1386,6 +1386,16 @@ internal static class ComposeKeyRows
             "\"variable\":\"A\""
         ),
         (
+            "secrets.*.x-gantry.generate",
+            "secrets: [k]\nFILE secrets: {k: {x-gantry: {generate: 32}}}",
+            "\"generatedLength\":32"
+        ),
+        (
+            "secrets.*.x-gantry.stored",
+            "secrets: [k]\nFILE secrets: {k: {x-gantry: {stored: true}}}",
+            "\"isStored\":true"
+        ),
+        (
             "secrets.*.x-gantry.unchecked",
             "secrets: [k]\nFILE secrets: {k: {file: ./k, x-gantry: {unchecked: true}}}",
             "\"isUnchecked\":true"

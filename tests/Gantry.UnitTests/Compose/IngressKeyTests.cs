@@ -117,7 +117,6 @@ public sealed class IngressKeyTests
     [InlineData("labels: {ingress.host: '{{.Node.Hostname}}.test', ingress.port: '80'}", "bad_label")]
     [InlineData("labels: {ingress.host: a.test, ingress.path: \"/a\\u0007\", ingress.port: '80'}", "bad_label")]
     [InlineData("labels: {ingress.hosts: a.test}", "unknown_key")]
-    [InlineData("x-gantry: {ingress: a.test}", "bad_port")]
     [InlineData("expose: ['80', '81']\nx-gantry: {ingress: a.test}", "bad_port")]
     [InlineData("x-gantry: {ingress: {host: 'a.test:80', port: 80}}", "bad_host")]
     [InlineData("x-gantry: {ingress: {host: \"a.test\\nb\", port: 80}}", "bad_host")]

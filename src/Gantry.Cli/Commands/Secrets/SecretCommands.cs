@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Security.Cryptography;
 using System.Text;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
@@ -59,7 +58,10 @@ internal static class SecretCommands
         var name = new Argument<string>("NAME") { Description = $"Name of the {kindName}" };
         var file = new Argument<string?>("FILE")
         {
-            Description = "File with the value; - reads standard input (default)",
+            Description =
+                kind == SecretKind.Secret
+                    ? "File with the value. Without one, it is asked for, or read from standard input"
+                    : "File with the value; - reads standard input (default)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var generate = new Option<int?>("--generate")
@@ -74,19 +76,20 @@ internal static class SecretCommands
                 $"Create a {kindName}, or store a new version of an existing one. Services that use it are updated"
             );
         var labels = LabelOption.Create();
-        command.With(name, file, labels, shared.Common.DryRun);
+        command.With(name, file, labels, shared.Common.DryRun).With(SecretNames.GetOptions(shared, kind));
         if (kind == SecretKind.Secret)
             command.Add(generate);
         return command.WithAction(shared, async (context, ct) =>
         {
-            var length = kind == SecretKind.Secret ? context.Get(generate) : null;
-            var value = length is { } count
-                ? GenerateValue(count)
-                : await InputFile.ReadAsync(context, context.Get(file), ct);
-            var request = SecretApi
-                .Put(kind)
-                .Bind(context.Get(name), new PutSecretRequest(value, LabelOption.Parse(context.GetAll(labels))))
-                .AsDryRun(context.IsDryRun);
+            if (context.Get(name).Contains('='))
+                throw CreateValueArgumentError(kindName, "A name cannot contain '='.");
+            var target = await SecretNames.ResolveAsync(context, kind, [context.Get(name)], isChange: true, ct);
+            var value =
+                kind == SecretKind.Secret
+                    ? await ReadSecretAsync(context, context.Get(file), context.Get(generate), ct)
+                    : await InputFile.ReadAsync(context, context.Get(file), ct);
+            var body = new PutSecretRequest(value, LabelOption.Parse(context.GetAll(labels))) { Stack = target.Stack };
+            var request = SecretApi.Put(kind).Bind(target.Names[0], body).AsDryRun(context.IsDryRun);
             var item = await context.Api.CallAsync(isNew ? request.Expect(isNew) : request, ct);
             context.Printer.WriteLine(
                 $"{item.Name} {(context.IsDryRun ? "would be" : "is")} at version {item.Version}.{SecretHistoryCommands.DescribeConsumers(item)}"
@@ -114,10 +117,19 @@ internal static class SecretCommands
                 : "Show details of one or more secrets, without their values";
         return new Command("inspect", description)
             .With(names)
+            .With(SecretNames.GetOptions(shared, kind))
             .WithInspectOptions(shared)
-            .WithAction(shared, (context, ct) =>
-                context.InspectAsync(SecretApi.Get(kind), SecretApi.List(kind), context.Get(names), DefineTable, ct)
-            );
+            .WithAction(shared, async (context, ct) =>
+            {
+                var target = await SecretNames.ResolveAsync(context, kind, context.Get(names), isChange: false, ct);
+                return await target.Context.InspectAsync(
+                    SecretApi.Get(kind),
+                    SecretApi.List(kind),
+                    target.Names,
+                    DefineTable,
+                    ct
+                );
+            });
     }
 
     private static Command CreateRm(SharedArguments shared, SecretKind kind)
@@ -128,15 +140,18 @@ internal static class SecretCommands
             $"Remove one or more {SecretKindNames.Format(kind)}s. They must not be used by any service"
         )
             .With(names, shared.Common.DryRun)
-            .WithAction(shared, (context, ct) =>
-                PerObjectCommandRunner.DeleteAsync(
+            .With(SecretNames.GetOptions(shared, kind))
+            .WithAction(shared, async (context, ct) =>
+            {
+                var target = await SecretNames.ResolveAsync(context, kind, context.Get(names), isChange: true, ct);
+                return await PerObjectCommandRunner.DeleteAsync(
                     context,
                     SecretApi.Remove(kind),
-                    context.Get(names),
+                    target.Names,
                     name => $"Would remove {name}.",
                     ct
-                )
-            );
+                );
+            });
     }
 
     private static Command CreateRotateKey(SharedArguments shared) =>
@@ -161,13 +176,31 @@ internal static class SecretCommands
     private static Argument<string[]> CreateNamesArgument(SecretKind kind) =>
         new("NAME") { Description = $"Name of the {SecretKindNames.Format(kind)}", Arity = ArgumentArity.OneOrMore };
 
-    private static byte[] GenerateValue(int length) =>
-        length is > 0 and <= 1_000
-            ? Encoding.ASCII.GetBytes(
-                RandomNumberGenerator.GetString(
-                    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789",
-                    length
-                )
-            )
-            : throw CliException.CreateUsageError($"--generate {length}: must be between 1 and 1000.");
+    private static async Task<byte[]> ReadSecretAsync(
+        CommandContext context,
+        string? file,
+        int? length,
+        CancellationToken ct
+    )
+    {
+        if (length is <= 0 or > SecretGenerator.MaxLength)
+            throw CliException.CreateUsageError(
+                $"--generate {length}: must be between 1 and {SecretGenerator.MaxLength}."
+            );
+        if (length is { } count)
+            return SecretGenerator.Generate(count);
+        if (file is null && context.Environment.InIsTerminal)
+            return Encoding.UTF8.GetBytes(await MissingArgumentPrompt.ReadSecretAsync(context, "Value: ", "FILE", ct));
+
+        // The argument may be the value itself, which no message may repeat.
+        if (file is not (null or "-") && !Path.Exists(Path.GetFullPath(file, context.Environment.WorkingDirectory)))
+            throw CreateValueArgumentError("secret", "The second argument is not an existing file.");
+        return await InputFile.ReadAsync(context, file, ct);
+    }
+
+    private static CliException CreateValueArgumentError(string kindName, string problem) =>
+        CliException.CreateUsageError(
+            $"{problem} The value of a {kindName} is never an argument, because shells and process lists show those.",
+            $"Run 'gantry {kindName} set NAME' to enter it, name a file that has it, or pass it on standard input."
+        );
 }

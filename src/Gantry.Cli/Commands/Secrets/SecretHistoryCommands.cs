@@ -23,9 +23,9 @@ internal static class SecretHistoryCommands
     /// <summary>Warns that a value that was changed by hand is replaced by the one in the stack's files.</summary>
     public static void WarnAboutNextDeploy(CommandContext context, SecretItem item)
     {
-        if (item.Stack is { } stack)
+        if (item is { Stack: { } stack, IsStored: false })
             context.Printer.WriteNote(
-                $"The next deploy of stack {stack} replaces this value with the one from its files. To keep this value, also change it in these files."
+                $"The next deploy of stack {stack} replaces this value with the one from its files. To keep this value, also change it in these files. A secret can instead have `x-gantry: {{stored: true}}`."
             );
     }
 
@@ -47,10 +47,17 @@ internal static class SecretHistoryCommands
         var name = CreateNameArgument(kindName);
         return new Command("versions", $"List the stored versions of a {kindName}")
             .With(name)
+            .With(SecretNames.GetOptions(shared, kind))
             .WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) =>
-                context.ListAsync(SecretApi.ListVersions(kind).Bind(context.Get(name)), DefineVersionTable, ct)
-            );
+            .WithAction(shared, async (context, ct) =>
+            {
+                var target = await SecretNames.ResolveAsync(context, kind, [context.Get(name)], isChange: false, ct);
+                return await target.Context.ListAsync(
+                    SecretApi.ListVersions(kind).Bind(target.Names[0]),
+                    DefineVersionTable,
+                    ct
+                );
+            });
     }
 
     private static Command CreateUsedBy(SharedArguments shared, SecretKind kind)
@@ -59,10 +66,17 @@ internal static class SecretHistoryCommands
         var name = CreateNameArgument(kindName);
         return new Command("used-by", $"List the services and tasks that use a {kindName}")
             .With(name)
+            .With(SecretNames.GetOptions(shared, kind))
             .WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) =>
-                context.ListAsync(SecretApi.ListConsumers(kind).Bind(context.Get(name)), DefineConsumerTable, ct)
-            );
+            .WithAction(shared, async (context, ct) =>
+            {
+                var target = await SecretNames.ResolveAsync(context, kind, [context.Get(name)], isChange: false, ct);
+                return await target.Context.ListAsync(
+                    SecretApi.ListConsumers(kind).Bind(target.Names[0]),
+                    DefineConsumerTable,
+                    ct
+                );
+            });
     }
 
     private static Command CreateRollback(SharedArguments shared, SecretKind kind)
@@ -79,10 +93,12 @@ internal static class SecretHistoryCommands
             $"Restore an older version of a {kindName} as a new version, and update the services that use it"
         )
             .With(name, version, shared.Common.DryRun)
+            .With(SecretNames.GetOptions(shared, kind))
             .WithAction(shared, async (context, ct) =>
             {
+                var target = await SecretNames.ResolveAsync(context, kind, [context.Get(name)], isChange: true, ct);
                 var item = await context.ChangeAsync(
-                    SecretApi.RollBack(kind).Bind(context.Get(name), new SecretRollbackRequest(context.Get(version))),
+                    SecretApi.RollBack(kind).Bind(target.Names[0], new SecretRollbackRequest(context.Get(version))),
                     ct
                 );
                 context.Printer.WriteLine(

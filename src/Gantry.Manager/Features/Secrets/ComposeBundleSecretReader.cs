@@ -24,8 +24,8 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher, SopsDecryp
     )
     {
         var decrypted = new Dictionary<BundleFile, byte[]>();
-        var pendingValues = new List<EncryptedSecretValue>();
-        foreach (var secret in GetOwnSecrets(stack))
+        var pendingValues = Generate(stack).ToList();
+        foreach (var secret in GetOwnSecrets(stack).Where(secret => !secret.IsStored))
         {
             if (await ReadSecretAsync(secret) is not { } found)
                 continue;
@@ -76,6 +76,16 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher, SopsDecryp
             return value is null ? null : (value, "");
         }
     }
+
+    private IEnumerable<EncryptedSecretValue> Generate(StackSpec stack) =>
+        from secret in GetOwnSecrets(stack)
+        where secret.GeneratedLength is not null
+        let value = SecretGenerator.Generate(secret.GeneratedLength!.Value)
+        select Encrypt(cipher, SecretKind.Secret, secret.Name, value) with
+        {
+            Labels = secret.Labels,
+            IsInitial = true,
+        };
 
     private static IEnumerable<SecretSpec> GetOwnSecrets(StackSpec stack) =>
         stack.Secrets.Where(s =>

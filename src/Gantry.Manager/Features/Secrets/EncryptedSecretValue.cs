@@ -10,6 +10,9 @@ internal sealed record EncryptedSecretValue(SecretKind Kind, string Name, byte[]
     /// <inheritdoc cref="StoredSecretVersion.RestoredVersion"/>
     public int? RestoredVersion { get; init; }
 
+    /// <summary>It was generated, and is used only if the secret has no value yet.</summary>
+    public bool IsInitial { get; init; }
+
     /// <summary>It comes with a one-off command, and must not replace a value that the stack has.</summary>
     public bool IsForCommand { get; init; }
 }

@@ -40,7 +40,9 @@ internal sealed class PruneSecretVersionsOperation(StateStore store, TimeProvide
             throw ApiProblemFactory.CreatePreconditionFailed(conflict);
 
         var needed = SecretConsumerFinder.GetNeededVersions(tx.State, kind, name);
-        var isRemoved = all && needed.Count == 0;
+
+        // The volumes of a stack that is down or removed may be useless without its stored secrets.
+        var isRemoved = all && needed.Count == 0 && !current.IsStored;
         var old = tx
             .State.GetSecretVersions(kind, name)
             .Where(v => isRemoved || (v != current && !needed.Contains(v.Version)))

@@ -15,7 +15,16 @@ internal sealed class RemoveSecretOperation(StateStore store, TimeProvider time)
         SecretEtagPrecondition condition,
         RequestContext call,
         CancellationToken ct
-    ) => store.UpdateAsync(tx => Apply(tx, kind, name, condition, call.Actor, time.GetUtcNow()), call.IsDryRun, ct);
+    ) =>
+        store.UpdateAsync(
+            tx =>
+            {
+                SecretAccessCheck.Require(tx.State, kind, name, call.Caller);
+                return Apply(tx, kind, name, condition, call.Actor, time.GetUtcNow());
+            },
+            call.IsDryRun,
+            ct
+        );
 
     internal static StoredSecretVersion Apply(
         Transaction tx,
@@ -31,10 +40,7 @@ internal sealed class RemoveSecretOperation(StateStore store, TimeProvider time)
             throw ApiProblemFactory.CreateNotFound(SecretNotFoundMessages.Format(kind, name));
         if (condition.Check(kind, name, newest) is { } conflict)
             throw ApiProblemFactory.CreatePreconditionFailed(conflict);
-        var users = tx.State.FindDeclaredServices(service =>
-            service.Container.GetGrants(kind).Any(mount => mount.Source == name)
-            || (kind == SecretKind.Secret && service.Ingress.Any(route => route.BasicAuth == name))
-        );
+        var users = tx.State.FindDeclaredServices(service => SecretVersionSelector.IsUsed(service, kind, name));
         if (users.Count > 0)
             throw ApiProblemFactory.CreateRefused(
                 $"The {word} {name} is used by {string.Join(", ", users)}. Remove it from the compose files of these services and deploy them first."

@@ -32,7 +32,7 @@ internal sealed class RollBackSecretOperation(
         store.UpdateAsync(
             tx =>
             {
-                StoreSecretOperation.RequireAccess(tx.State, kind, name, call.Caller);
+                SecretAccessCheck.Require(tx.State, kind, name, call.Caller);
                 return Apply(
                     new ChangeContext(tx, call.Actor, time.GetUtcNow(), ids),
                     cipher,

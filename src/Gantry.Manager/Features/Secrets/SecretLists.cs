@@ -48,6 +48,7 @@ internal static class SecretLists
             [.. SecretConsumerFinder.FindServices(state, secret.Kind, secret.Name).Select(s => s.FullName)]
         )
         {
+            IsStored = secret.IsStored,
             RestoredVersion = secret.RestoredVersion,
             Labels = secret.Labels,
         };

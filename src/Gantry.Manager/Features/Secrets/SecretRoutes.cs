@@ -68,6 +68,7 @@ internal sealed class SecretRoutes(
             )
             {
                 Headers = ApiRouteTable.CreationHeaders,
+                ForStacks = StackScopedRoleAccess.Any,
             },
             request =>
                 ChangeAsync(() =>
@@ -86,6 +87,7 @@ internal sealed class SecretRoutes(
             new RouteMetadata(AccessLevel.Write, $"Removes a {word}. Fails if a service uses it.")
             {
                 Headers = ApiRouteTable.CreationHeaders,
+                ForStacks = StackScopedRoleAccess.Any,
             },
             request =>
                 ChangeAsync(() =>
@@ -120,7 +122,10 @@ internal sealed class SecretRoutes(
             new RouteMetadata(
                 AccessLevel.Write,
                 $"Stores the value of an older version of a {word} as a new version, and updates the services that use it."
-            ),
+            )
+            {
+                ForStacks = StackScopedRoleAccess.Any,
+            },
             request =>
                 ChangeAsync(() =>
                     rollbackSecret.RunAsync(

@@ -51,6 +51,15 @@ internal static class SecretVersionSelector
             )
         )
             yield return $"External {SecretKindNames.Format(kind)} {name} does not exist. Create it with 'gantry {SecretKindNames.Format(kind)} set {name} FILE'.";
+        foreach (var secret in stack.Secrets.Where(s => s is { IsStored: true, GeneratedLength: null }))
+        {
+            if (
+                IsUsed(stack, SecretKind.Secret, secret.Name)
+                && state.FindSecret(SecretKind.Secret, secret.Name) is null
+            )
+                yield return $"The secret {secret.Name} has no value yet. Set it with: gantry secret set {FormatArguments(stack, secret)}";
+        }
+
         foreach (var encrypted in pendingValues)
         {
             if (state.FindSecret(encrypted.Kind, encrypted.Name) is { } existing && existing.Stack != stack.Name)
@@ -62,10 +71,22 @@ internal static class SecretVersionSelector
     /// Whether a service or its ingress uses the secret: a build may use secrets that no container needs.
     /// </summary>
     public static bool IsUsed(StackSpec stack, SecretKind kind, string name) =>
-        stack.Services.Any(s =>
-            s.Container.GetGrants(kind).Any(g => g.Source == name)
-            || (kind == SecretKind.Secret && s.Ingress.Any(r => r.BasicAuth == name))
-        );
+        stack.Services.Any(service => IsUsed(service, kind, name));
+
+    public static bool IsUsed(ServiceSpec service, SecretKind kind, string name) =>
+        service.Container.GetGrants(kind).Any(mount => mount.Source == name)
+        || (kind == SecretKind.Secret && service.Ingress.Any(route => route.BasicAuth == name));
+
+    /// <summary>Records for each secret of the stack whether its files still have the value.</summary>
+    public static void MarkStored(Transaction tx, StackSpec stack)
+    {
+        foreach (var secret in stack.Secrets.Where(s => !s.External && IsUsed(stack, SecretKind.Secret, s.Name)))
+        {
+            var current = tx.State.FindSecret(SecretKind.Secret, secret.Name);
+            if (current?.Stack == stack.Name && current.IsStored != secret.IsStored)
+                tx.Put(current with { IsStored = secret.IsStored });
+        }
+    }
 
     /// <summary>Stores the values that are new, and removes old versions that no service can return to.</summary>
     /// <returns>Whether any value or label has changed.</returns>
@@ -93,6 +114,11 @@ internal static class SecretVersionSelector
         return hasChanged;
     }
 
+    private static string FormatArguments(StackSpec stack, SecretSpec secret) =>
+        secret.Name.StartsWith($"{stack.Name}_", StringComparison.Ordinal)
+            ? $"{secret.Name[(stack.Name.Length + 1)..]} -p {stack.Name}"
+            : secret.Name;
+
     private static void Add(ChangeContext context, string? stack, EncryptedSecretValue encrypted)
     {
         var (tx, kind, name) = (context.Tx, encrypted.Kind, encrypted.Name);
@@ -109,6 +135,7 @@ internal static class SecretVersionSelector
             )
             {
                 Stack = stack,
+                IsStored = encrypted.IsInitial || current?.IsStored == true,
                 RestoredVersion = encrypted.RestoredVersion,
                 Labels = encrypted.Labels ?? current?.Labels ?? new Dictionary<string, string>(),
                 IsForCommand = encrypted.IsForCommand && current is not null,
@@ -129,6 +156,8 @@ internal static class SecretVersionSelector
     private static StoredSecretVersion? FindStored(Snapshot state, EncryptedSecretValue encrypted)
     {
         var current = state.FindSecret(encrypted.Kind, encrypted.Name);
+        if (encrypted.IsInitial)
+            return current;
         return state
             .GetSecretVersions(encrypted.Kind, encrypted.Name)
             .Where(version => version.Version == current?.Version || (version.IsForCommand && encrypted.IsForCommand))

@@ -1,6 +1,5 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Services;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -33,32 +32,30 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher ciphe
         return store.UpdateAsync(
             tx =>
             {
-                RequireAccess(tx.State, kind, name, call.Caller);
-                return Apply(new ChangeContext(tx, call.Actor, time.GetUtcNow(), ids), cipher, encrypted, condition);
+                SecretAccessCheck.Require(tx.State, kind, name, call.Caller, request.Stack);
+                if (request.Stack is { } stack && !CrossStackReferenceFinder.BelongsTo(tx.State, stack, kind, name))
+                    throw ApiProblemFactory.CreateRefused(
+                        $"The {SecretKindNames.Format(kind)} {name} does not belong to stack {stack}. Choose another name, or set it by its full name and without a stack."
+                    );
+                return Apply(
+                    new ChangeContext(tx, call.Actor, time.GetUtcNow(), ids),
+                    cipher,
+                    encrypted,
+                    condition,
+                    request.Stack
+                );
             },
             call.IsDryRun,
             ct
         );
     }
 
-    /// <summary>
-    /// A config may be a script, or decide what a program does: like the environment, see
-    /// <see cref="UpdateServiceOperation"/>.
-    /// </summary>
-    internal static void RequireAccess(Snapshot state, SecretKind kind, string name, Caller caller) =>
-        ApiProblemFactory.ThrowIfForbidden(
-            caller.CheckPrivilegedUse(
-                SecretConsumerFinder
-                    .FindServices(state, kind, name)
-                    .SelectMany(s => StackHostPrivilegeDetector.Detect(state, s))
-            )
-        );
-
     internal static StoredSecretVersion Apply(
         ChangeContext context,
         DataKeyCipher cipher,
         EncryptedSecretValue encrypted,
-        SecretEtagPrecondition condition
+        SecretEtagPrecondition condition,
+        string? newOwner = null
     )
     {
         var existing = context.Tx.State.FindSecret(encrypted.Kind, encrypted.Name);
@@ -66,7 +63,7 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher ciphe
             throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         if (SecretTemplateChecks.Validate(context.Tx.State, cipher, encrypted) is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
-        var newest = Store(context, existing, encrypted);
+        var newest = Store(context, existing, encrypted, newOwner);
         if (newest.Version != existing?.Version)
             context.RecordEvent(
                 EventType.SecretSet,
@@ -79,19 +76,21 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher ciphe
     /// Stores the value as a new version, unless the newest one has it already, and gives it to the services.
     /// </summary>
     /// <param name="existing">The newest version so far; null when there is none.</param>
+    /// <param name="newOwner">The stack that it belongs to if it does not exist yet.</param>
     /// <returns>The newest version.</returns>
     internal static StoredSecretVersion Store(
         ChangeContext context,
         StoredSecretVersion? existing,
-        EncryptedSecretValue encrypted
+        EncryptedSecretValue encrypted,
+        string? newOwner = null
     )
     {
-        SecretVersionSelector.Put(context, existing?.Stack, [encrypted]);
+        SecretVersionSelector.Put(context, existing is null ? newOwner : existing.Stack, [encrypted]);
         var newest = context.Tx.State.FindSecret(encrypted.Kind, encrypted.Name)!;
         if (newest.Version == existing?.Version)
             return newest;
         if (newest.Stack is not null)
-            context.Tx.Put(newest = newest with { OverridesFiles = true });
+            context.Tx.Put(newest = newest with { OverridesFiles = true, IsStored = existing?.IsStored ?? true });
         foreach (
             var service in SecretConsumerFinder.FindServices(context.Tx.State, encrypted.Kind, encrypted.Name).ToList()
         )

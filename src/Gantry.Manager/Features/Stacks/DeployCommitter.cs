@@ -74,8 +74,10 @@ internal sealed class DeployCommitter(
         );
 
         // Check secrets separately: comparing services misses their labels and the secrets that only the ingress reads.
+        var hasNewSecrets = SecretVersionSelector.Put(context, spec.Name, request.Secrets);
+        SecretVersionSelector.MarkStored(tx, spec);
         if (
-            !SecretVersionSelector.Put(context, spec.Name, request.Secrets)
+            !hasNewSecrets
             && stack is { Failure: null }
             && UnchangedDeployDetector.IsSame(tx.State, stack, request with { Stack = spec })
         )

@@ -41,7 +41,7 @@ internal static class DeployWarnings
             ),
             new("foreign_data", [.. StorageSharing.FindLeftoverWarnings(state, spec)]),
             new("not_saved", [.. MountCoverage.FindWarnings(state, spec)]),
-            new("ingress_port", [.. FindIngressPortWarnings(state, spec)]),
+            new("ingress_port", [.. FindIngressPortWarnings(state, spec), .. FindBypassedRoutes(spec)]),
             new("open_port", [.. OpenDatabasePortFinder.FindWarnings(spec)]),
             new("standby_without_manager", [.. FindStandbyWarnings(after)]),
             new("host_folder", [.. HostFolderMessages.FindWarnings(state, spec)]),
@@ -77,6 +77,13 @@ internal static class DeployWarnings
     private static IEnumerable<string> FindIngressPortWarnings(Snapshot state, StackSpec stack) =>
         from port in CrossStackReferenceFinder.FindIngressPorts(state, stack)
         select $"{port.Description}. Their requests will go to this stack. To share the port, give the service a route with x-gantry.ingress instead.";
+
+    private static IEnumerable<string> FindBypassedRoutes(StackSpec stack) =>
+        from service in stack.Services
+        where stack.Services.Any(other => other.Ingress.Count > 0)
+        from port in service.GetAllPorts()
+        where port is { Protocol: "tcp", Published: 80 or 443 }
+        select $"Service '{service.Name}' publishes port {port.Published}, so requests to that port bypass the ingress and the routes of this stack. Remove it from 'ports', unless the ingress has other ports.";
 
     private static IEnumerable<string> FindUnusedLimits(StackSpec stack) =>
         from service in stack.Services
