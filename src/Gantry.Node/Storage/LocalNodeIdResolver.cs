@@ -33,10 +33,14 @@ internal static class LocalNodeIdResolver
     /// </summary>
     public static NodeId SelectForRestore(string dataDirectory, string name, Snapshot backup)
     {
-        var known = RandomId.TryParse(Read(dataDirectory) ?? "", out var id) ? backup.Find(new NodeId(id)) : null;
+        var known = Find(dataDirectory) is { } id ? backup.Find(id) : null;
         var namesake = backup.FindNode(name) is { IsManager: true } manager ? manager : null;
         return (known ?? namesake ?? FindManager(backup))?.Id ?? IdGenerator.CreateSecure().CreateNodeId();
     }
+
+    /// <returns>Null if the file is missing or damaged.</returns>
+    public static NodeId? Find(string dataDirectory) =>
+        RandomId.TryParse(Read(dataDirectory) ?? "", out var id) ? new NodeId(id) : null;
 
     public static void Save(string dataDirectory, NodeId id) =>
         DurableFile.Write(GetPath(dataDirectory), Encoding.ASCII.GetBytes(id.ToString()));

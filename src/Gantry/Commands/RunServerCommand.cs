@@ -37,6 +37,7 @@ internal static class RunServerCommand
         var command = new Command("server", "Run a Gantry server: a manager and a worker in one process")
         {
             RunEtcdCommand.Create(),
+            UninstallCommands.CreateForServer(environment),
         };
         options.AddTo(command);
         command

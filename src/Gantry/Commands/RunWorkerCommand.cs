@@ -15,7 +15,7 @@ internal static class RunWorkerCommand
         var options = new NodeOptions(NodeRole.Worker);
         var command = new Command("worker", "Run a worker, which makes this machine a node of a cluster")
         {
-            WorkerUninstallCommand.Create(environment),
+            UninstallCommands.CreateForWorker(environment),
         };
         options.AddTo(command);
         command.SetAction(
