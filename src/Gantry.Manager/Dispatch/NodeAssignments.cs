@@ -1,4 +1,3 @@
-using Gantry.Manager.Orchestration.Reconcile.Rollouts;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
@@ -391,6 +390,9 @@ internal sealed record NodeAssignments(
         (task.State < TaskState.Starting || task.IsLost)
         && (task.Run is not null || (service is not null && state.IsAwaited(service)));
 
+    private static bool HasSameRoutePorts(AssignedTask one, AssignedTask other) =>
+        one.RoutePort == other.RoutePort && (one.RoutePorts ?? []).SequenceEqual(other.RoutePorts ?? []);
+
     private static bool IsNews(AssignedTask task, AssignedTask reported) =>
         reported.Desired != task.Desired
         || !reported
@@ -398,13 +400,11 @@ internal sealed record NodeAssignments(
             .SequenceEqual(task.Container.Mounts.Select(m => (m.Tree, m.Delivery?.Number)))
         || reported.Image != task.Image
         || reported.StopAfter != task.StopAfter
-        || (reported.StartTimeout, reported.RoutePort, reported.HasNetworkSidecar)
-            != (task.StartTimeout, task.RoutePort, task.HasNetworkSidecar)
-        || !(reported.RoutePorts ?? []).SequenceEqual(task.RoutePorts ?? [])
+        || (reported.StartTimeout, reported.HasNetworkSidecar) != (task.StartTimeout, task.HasNetworkSidecar)
+        || !HasSameRoutePorts(reported, task)
         || (reported.LocalRestartPolicy, reported.RestartVerdict) != (task.LocalRestartPolicy, task.RestartVerdict)
         || !RestartRules.AreEqual(reported.RestartRules, task.RestartRules)
-        || reported.AwaitsStartApproval != task.AwaitsStartApproval
-        || reported.DrainFor != task.DrainFor
+        || (reported.AwaitsStartApproval, reported.DrainFor) != (task.AwaitsStartApproval, task.DrainFor)
         || reported.IsAnnounced != task.IsAnnounced;
 
     /// <returns>Null when both are equal.</returns>
@@ -471,7 +471,7 @@ internal sealed record NodeAssignments(
 
     private static bool HasNetworkSidecar(Snapshot state, Service? service, ServiceTask task) =>
         service?.FileSpec.FindMainPort() is not null
-        && NewRouteCheck.HasNetworkSidecar(state, service)
+        && state.HasNetworkSidecar(service)
         && !SidecarVolumes.IsAway(state, service, task);
 
     private static bool IsOnlyReplica(Service? service) =>

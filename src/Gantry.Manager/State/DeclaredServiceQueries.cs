@@ -51,6 +51,12 @@ internal static class DeclaredServiceQueries
                     )
                 );
 
+        /// <summary>Whether another service uses the network of this one.</summary>
+        public bool HasNetworkSidecar(Service service) =>
+            state
+                .GetServices(service.Stack)
+                .Any(other => !other.IsRemoved && other.Spec.Container.Namespaces?.NetworkService == service.Name);
+
         /// <summary>Returns the full names of the matching services that exist or are about to, in order.</summary>
         public List<string> FindDeclaredServices(Func<ServiceSpec, bool> matches) =>
             [

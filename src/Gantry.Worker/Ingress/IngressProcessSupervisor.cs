@@ -103,6 +103,13 @@ internal sealed partial class IngressProcessSupervisor(
         _changed.Release();
     }
 
+    /// <summary>Asks the ingress of a node that no longer runs to exit. Does nothing if there is none.</summary>
+    public static void Terminate(IngressRuntimeFolder folder)
+    {
+        if (folder.Keeper is { } supervisorPid)
+            _ = Signal(supervisorPid, SigTerm);
+    }
+
     /// <returns>The newest version of the assignments, up to the given one, whose routes the ingress has too.</returns>
     public long GetAppliedVersion(long version)
     {

@@ -66,7 +66,7 @@ internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogge
     // The engine itself accepts these without a word.
     private async Task<string[]> ListIgnoredSettingsAsync(AssignedTask task, CancellationToken ct) =>
         task.Container.StorageOptions.Count > 0
-        && EngineHostSettings.HasContainerdStore(await context.Engine.GetInfoAsync(ct))
+        && EngineHostSettings.HasContainerdStore(await context.GetEngineInfoAsync(ct))
             ? ["storage_opt has no effect with the containerd image store."]
             : [];
 

@@ -40,12 +40,7 @@ internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider t
 
         var declared = new TaskPorts { Exposed = container.ExposedPorts };
         var mainPort = declared.Resolve(routePort);
-        if (_hadSidecar && !task.HasNetworkSidecar)
-            _ports = null;
-        if (_ports is null || HasOtherMainPort(task, mainPort))
-            _openedMainPort = null;
-        _hadSidecar = task.HasNetworkSidecar;
-
+        ForgetOutdated(task, mainPort);
         var wanted = (task.RoutePorts ?? []).Append(routePort).Select(declared.Resolve).OfType<int>().ToHashSet();
         if (!HasListenedOnAll(wanted))
             _ports = Read(task, container, wanted) ?? _ports;
@@ -53,6 +48,19 @@ internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider t
             _openedMainPort ??= mainPort;
         _waitingSince = HasListenedOnAll(wanted) ? null : _waitingSince ?? time.GetTimestamp();
         return status with { IsPortClosed = _openedMainPort is null, Ports = task.RoutePorts is null ? null : _ports };
+    }
+
+    private void ForgetOutdated(AssignedTask task, int? mainPort)
+    {
+        if (_hadSidecar && !task.HasNetworkSidecar)
+        {
+            _ports = null;
+            _openedMainPort = null;
+        }
+
+        if (HasOtherMainPort(task, mainPort))
+            _openedMainPort = null;
+        _hadSidecar = task.HasNetworkSidecar;
     }
 
     private bool HasListenedOnAll(HashSet<int> wanted) => _ports is not null && wanted.IsSubsetOf(_ports.Listening);

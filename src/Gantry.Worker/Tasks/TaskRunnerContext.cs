@@ -93,5 +93,8 @@ internal sealed record TaskRunnerContext(
 
     /// <inheritdoc cref="EngineHostSettings.FindOpenFileLimit"/>
     public async Task<long?> FindOpenFileLimitAsync(CancellationToken ct) =>
-        new EngineHostSettings().FindOpenFileLimit(EngineInfo ??= await Engine.GetInfoAsync(ct));
+        new EngineHostSettings().FindOpenFileLimit(await GetEngineInfoAsync(ct));
+
+    public async Task<EngineInfo> GetEngineInfoAsync(CancellationToken ct) =>
+        EngineInfo ??= await Engine.GetInfoAsync(ct);
 }

@@ -49,7 +49,7 @@ public sealed class RoutePortTests
     public async Task A_rollback_waits_for_the_port_too()
     {
         await using var cluster = await StartAsync();
-        await cluster.DeployAsync("shop", Compose("slow"));
+        await DeployUnjudgedAsync(cluster, "slow");
         await cluster.DeployAsync("shop", Compose("new"));
 
         await cluster.RunAsync("stack rollback shop --yes --detach");
@@ -62,7 +62,7 @@ public sealed class RoutePortTests
     public async Task A_version_that_never_listens_is_rolled_back_unless_the_old_one_does_not_either()
     {
         await using var cluster = await StartAsync();
-        await cluster.DeployAsync("shop", Compose("slow"));
+        await DeployUnjudgedAsync(cluster, "slow");
         await cluster.DeployAsync("shop", Compose("slower"));
         await cluster.DeployAsync("shop", Compose("good"));
 
@@ -72,7 +72,7 @@ public sealed class RoutePortTests
             exitCode: ExitCode.DeploymentFailed
         );
 
-        Assert.Contains("does not listen on its routed or published port", failed.Error, StringComparison.Ordinal);
+        Assert.Contains("does not listen on port 80", failed.Error, StringComparison.Ordinal);
         Assert.Equal(["1 good", "2 good", "3 good"], cluster.ListVersions());
     }
 
@@ -181,6 +181,16 @@ public sealed class RoutePortTests
                 container.Node.Kernel.ClosedProcesses[container.Details.State.Pid] = true;
         };
         return cluster;
+    }
+
+    // A new route must listen, unless its service has no replicas.
+    private static async Task DeployUnjudgedAsync(TestCluster cluster, string version)
+    {
+        await cluster.DeployAsync(
+            "shop",
+            Compose(version).Replace("replicas: 3", "replicas: 0", StringComparison.Ordinal)
+        );
+        await cluster.DeployAsync("shop", Compose(version));
     }
 
     private static string Compose(string version, string release = "", string deploy = "") =>

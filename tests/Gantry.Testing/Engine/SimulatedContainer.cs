@@ -192,7 +192,15 @@ internal sealed class SimulatedContainer(
                     ? new ContainerHealth { Status = _health ?? "starting", FailingStreak = _failingStreak }
                     : null,
             },
-            Config = body,
+            Config = image.ExposedPorts is []
+                ? body
+                : body with
+                {
+                    ExposedPorts = image
+                        .ExposedPorts.Select(port => $"{port}/tcp")
+                        .Union(body.ExposedPorts?.Keys ?? [])
+                        .ToDictionary(port => port, _ => new EmptyObject()),
+                },
             HostConfig = HostConfig,
             NetworkSettings = GetAddresses(),
             Mounts =

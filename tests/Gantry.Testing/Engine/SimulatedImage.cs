@@ -39,6 +39,9 @@ internal sealed partial record SimulatedImage
     /// <summary>The registry's error for a pull.</summary>
     public string? PullError { get; init; }
 
+    /// <summary>The TCP ports of its <c>EXPOSE</c> instructions.</summary>
+    public IReadOnlyList<int> ExposedPorts { get; init; } = [];
+
     /// <summary>Lines that the process writes when it starts.</summary>
     public IReadOnlyList<string> Output { get; init; } = [];
 
@@ -82,6 +85,7 @@ internal sealed partial record SimulatedImage
         return match.Groups["verb"].Value switch
         {
             "runs" or "v" => image,
+            "exposes" => image with { ExposedPorts = [.. image.ExposedPorts, number] },
             "exit" => image with { ExitCode = number, RunsFor = span },
             "oom" => image with { RunsFor = span, ExitCode = 137, RunsOutOfMemory = true },
             "healthy" => image with { HealthyAfter = span },
@@ -94,7 +98,7 @@ internal sealed partial record SimulatedImage
             },
             "fails-to-pull" => image with { PullError = "manifest unknown: manifest unknown" },
             _ => throw new FormatException(
-                $"'{word}' is not a valid behaviour of a simulated image. Use runs, v1, exit-3, exit-3-after-5s, oom-after-5s, "
+                $"'{word}' is not a valid behaviour of a simulated image. Use runs, v1, exposes-80, exit-3, exit-3-after-5s, oom-after-5s, "
                     + "healthy-after-2s, unhealthy-after-1m, stops-after-500ms, pull-10s, fails-to-start or fails-to-pull."
             ),
         };
@@ -114,7 +118,7 @@ internal sealed partial record SimulatedImage
     [GeneratedRegex(
         "^((?<verb>runs|fails-to-start|fails-to-pull)|(?<verb>v)[0-9]+|(?<verb>exit)-(?<number>[0-9]{1,3})"
             + "(-after-(?<span>[0-9]{1,6})(?<unit>ms|s|m))?|(?<verb>oom|healthy|unhealthy|stops)-after-(?<span>[0-9]{1,6})(?<unit>ms|s|m)"
-            + "|(?<verb>pull)-(?<span>[0-9]{1,6})(?<unit>ms|s|m))$"
+            + "|(?<verb>exposes)-(?<number>[0-9]{1,5})|(?<verb>pull)-(?<span>[0-9]{1,6})(?<unit>ms|s|m))$"
     )]
     private static partial Regex ApplyWord();
 }

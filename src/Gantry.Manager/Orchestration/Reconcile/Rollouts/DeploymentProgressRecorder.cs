@@ -271,8 +271,6 @@ internal static class DeploymentProgressRecorder
             };
         if (HasFailedUpdate(service))
             return progress with { State = DeploymentState.Failed, Blocked = service.HaltReason };
-        if (NewRouteCheck.FindFailure(context, service) is { } closed)
-            return progress with { State = DeploymentState.Failed, Blocked = closed.Reason };
         if (FindWait(context, service, progress) is { } waiting)
             return waiting;
         return progress.Done >= progress.Wanted && leaving == 0 && IsRolloutComplete(context, service)
@@ -372,6 +370,8 @@ internal static class DeploymentProgressRecorder
         DeploymentFailures failures
     )
     {
+        if (NewRouteCheck.FindFailure(context, service) is { } closed)
+            return progress with { State = DeploymentState.Failed, Blocked = closed.Reason };
         var lastFailure = current.Where(t => t.HasFailed).MaxBy(t => t.CreatedAt);
         if (failures.ExceedsLimit(current))
             return progress with

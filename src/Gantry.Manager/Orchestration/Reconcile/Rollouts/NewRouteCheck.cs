@@ -38,7 +38,7 @@ internal static class NewRouteCheck
         && task.Revision == service.Revision
         && IsWaiting(context, service)
         // A sidecar may be what listens, and it moves only after the old task has stopped.
-        && !HasNetworkSidecar(context.Tx.State, service);
+        && !context.Tx.State.HasNetworkSidecar(service);
 
     /// <returns>Null until the release's deadline has passed, unless waiting is of no use.</returns>
     public static RolloutFailure? FindFailure(ReconcileContext context, Service service)
@@ -57,12 +57,6 @@ internal static class NewRouteCheck
             ? new RolloutFailure(task, $"{task.Name} was not ready within {deadline.TotalSeconds:0} s: {reason}.")
             : null;
     }
-
-    /// <summary>Whether another service uses the network of this one.</summary>
-    public static bool HasNetworkSidecar(Snapshot state, Service service) =>
-        state
-            .GetServices(service.Stack)
-            .Any(other => !other.IsRemoved && other.Spec.Container.Namespaces?.NetworkService == service.Name);
 
     private static List<IngressRoute> FindUnproven(ReconcileContext context, Service service)
     {

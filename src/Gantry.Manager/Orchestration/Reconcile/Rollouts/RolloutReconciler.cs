@@ -229,14 +229,9 @@ internal static class RolloutReconciler
         bool canStart
     )
     {
-        var max =
-            service.Release.Strategy == ReleaseStrategy.BlueGreen
-                ? int.MaxValue
-                : Math.Max(context.SlotsAtATime(slots.Count), DisruptionBudget.GetMaxUnavailable(service));
+        var max = CountSlotsAtATime(context, service, slots);
         var underWay = 0;
         var canBegin = CanBeginSlot(context, service, slots);
-        if (CanOverlapWatch(context, service, slots))
-            max++;
         var trusted = CountTrustedSlots(context, service, slots, max);
         var judge = new StartupFailureJudge(context, service, service.UpdatedAt);
         foreach (var (index, slot) in slots.Index().TakeWhile(_ => underWay < max && !context.Tx.IsFull))
@@ -265,13 +260,21 @@ internal static class RolloutReconciler
         }
     }
 
+    private static int CountSlotsAtATime(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots)
+    {
+        if (service.Release.Strategy == ReleaseStrategy.BlueGreen)
+            return int.MaxValue;
+        var count = Math.Max(context.SlotsAtATime(slots.Count), DisruptionBudget.GetMaxUnavailable(service));
+        return CanOverlapWatch(context, service, slots) ? count + 1 : count;
+    }
+
     /// <summary>
     /// Whether one more slot may begin, because a new task serves beside its old one, and is only watched for an early crash.
     /// That stops no old task any sooner. Reserved memory or a database could make the next slot stop its old task first.
     /// </summary>
     private static bool CanOverlapWatch(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots)
     {
-        if (context.IsPlan || service.Spec.Update is not null || service.Release.Strategy == ReleaseStrategy.BlueGreen)
+        if (context.IsPlan || service.Spec.Update is not null)
             return false;
         if (!StartFirstPolicy.ShouldStartFirst(service) || WritableStorage.GetAll(service.Container).Any())
             return false;

@@ -288,14 +288,10 @@ internal static class StackReconciler
             return [];
         foreach (var revision in tx.State.GetRevisions(stack.Name).ToList())
             tx.Remove(revision);
-        foreach (var secret in tx.State.Secrets.Where(s => s.Stack == stack.Name).ToList())
-            tx.Remove(secret);
         foreach (var login in tx.State.GetAll<StoredRegistryLogin>().Where(l => l.Stack == stack.Name).ToList())
             tx.Remove(login);
 
-        // Kept volumes may be useless without their passwords.
-        if (stack.RemovesVolumes && tx.State.FindByName<StackEnvironment>(stack.Name) is { } environment)
-            tx.Remove(environment);
+        RemoveSecretsAndVariables(tx, stack);
         tx.Remove(stack);
         tx.AddEvent(
             new ClusterEvent(context.Now, EventType.StackRemoved, $"Stack {stack.Name} was removed.")
@@ -304,6 +300,19 @@ internal static class StackReconciler
             }
         );
         return [];
+    }
+
+    // Kept volumes may be useless without the passwords that only the cluster has.
+    private static void RemoveSecretsAndVariables(Transaction tx, Stack stack)
+    {
+        var removed = tx.State.Secrets.Where(secret =>
+            secret.Stack == stack.Name
+            && (stack.RemovesVolumes || tx.State.FindSecret(secret.Kind, secret.Name)?.IsStored != true)
+        );
+        foreach (var secret in removed.ToList())
+            tx.Remove(secret);
+        if (stack.RemovesVolumes && tx.State.FindByName<StackEnvironment>(stack.Name) is { } environment)
+            tx.Remove(environment);
     }
 
     // Without its record, a volume stays on its node, also if the stack is removed with its volumes.
