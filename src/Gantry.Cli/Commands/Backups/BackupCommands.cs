@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Cluster;
+using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Commands.Volumes;
 using Gantry.Cli.Output;
 using Gantry.Client;
@@ -54,7 +55,8 @@ internal static class BackupCommands
     {
         var service = new Argument<string?>("NAME")
         {
-            Description = "Full name of a service, or a stack to save all its volumes at one moment (default: cluster)",
+            Description =
+                "A service, or a stack to save all its volumes at one moment (default: the state of the cluster, without volumes)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var noPin = new Option<bool>("--no-pin")
@@ -65,7 +67,9 @@ internal static class BackupCommands
             .With(service, noPin)
             .WithAction(shared, async (context, ct) =>
             {
-                var name = context.Get(service) ?? BackupStatus.Cluster;
+                var name = context.Get(service) is { } given
+                    ? (await new ProjectLocator(context, isChange: true).QualifyAsync(given, ct)).Name
+                    : BackupStatus.Cluster;
                 var first = await context.Api.CallAsync(
                     BackupApi.Run.Bind(new RunBackupRequest(name, context.Get(noPin))),
                     ct
@@ -82,6 +86,10 @@ internal static class BackupCommands
                     ct
                 );
                 PrintResults(context.Printer, status, names);
+                if (context.Get(service) is null)
+                    context.Printer.WriteNote(
+                        "This backup has the cluster's state, but no volume. For those, run: gantry backup run STACK"
+                    );
                 return ExitCode.Ok;
             });
     }

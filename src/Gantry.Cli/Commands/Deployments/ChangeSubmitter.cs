@@ -5,6 +5,7 @@ using Gantry.Cli.Output.Progress;
 using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
+using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
@@ -153,10 +154,8 @@ internal sealed class ChangeSubmitter(CommandContext context)
         var known = context.Get(context.Common.Verbose) ? null : KnownWarnings;
         var fresh = RepeatedWarnings.Remove(groups, known ?? []);
         PrintWarnings(fresh);
-        if (
-            groups.Sum(group => group.Messages.Count) - fresh.Sum(group => group.Messages.Count) is > 0 and var repeated
-            && !context.IsQuiet
-        )
+        var repeated = groups.Sum(group => group.Messages.Count) - fresh.Sum(group => group.Messages.Count);
+        if (repeated > 0 && !context.IsQuiet)
             context.Printer.WriteNote(
                 $"{repeated} {(repeated == 1 ? "warning is" : "warnings are")} as before. To see all: gantry plan"
             );
@@ -172,6 +171,10 @@ internal sealed class ChangeSubmitter(CommandContext context)
                 foreach (var address in ServiceAddressFormatter.List(service, context.Api))
                     context.Printer.WriteLine(TerminalTextSanitizer.Sanitize($"{service.Name}: {address}"));
             }
+
+            var hasUrls = status.Stacks.SelectMany(found => found.Services).Any(service => service.Urls.Count > 0);
+            foreach (var problem in status.Conditions.Where(c => hasUrls && c.Type == ConditionType.IngressBlocked))
+                context.Printer.WriteWarning($"{problem.Subject}: {problem.Message} {problem.Fix}");
         }
         catch (CliException)
         {

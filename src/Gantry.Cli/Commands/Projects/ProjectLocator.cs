@@ -67,6 +67,15 @@ internal sealed class ProjectLocator(CommandContext context, bool isChange)
     public async Task<(CommandContext Context, string Name)> QualifyAsync(string name, CancellationToken ct) =>
         await FindOwnerAsync([name], ct) is { } target ? (target.Context, target.GetFullName(name)) : (context, name);
 
+    /// <summary>For a command that takes the names of any secrets.</summary>
+    /// <returns>The project's target if its files declare all these keys, or the stack that is named; otherwise null.</returns>
+    public async Task<ProjectTarget?> FindSecretOwnerAsync(IReadOnlyList<string> keys, CancellationToken ct)
+    {
+        var project = await ProjectOutline.FindAsync(context.Environment, Source, ct);
+        var isDeclared = project is not null && keys.Count > 0 && keys.All(project.Secrets.Contains);
+        return isDeclared || Source.StackName is not null ? await ChooseAsync(project, Source.StackName, ct) : null;
+    }
+
     private static CliException CreateAmbiguityError(IEnumerable<string> choices) =>
         new(
             ExitCode.Usage,

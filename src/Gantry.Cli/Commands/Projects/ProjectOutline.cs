@@ -2,6 +2,7 @@ using Gantry.Cli.Output;
 using Gantry.Compose;
 using Gantry.Compose.Projects;
 using Gantry.Host.Files;
+using Gantry.Model.Stacks;
 
 namespace Gantry.Cli.Commands.Projects;
 
@@ -12,6 +13,9 @@ internal sealed record ProjectOutline(string File, string? Name, IReadOnlySet<st
 {
     /// <summary>The full path of the override file that was found by its default name; null if there is none.</summary>
     public string? OverrideFile { get; init; }
+
+    /// <summary>The keys of the secrets that are named after the stack.</summary>
+    public IReadOnlyList<string> Secrets { get; init; } = [];
 
     /// <summary>Finds the project of the options, or else that of the working directory.</summary>
     /// <returns>Null if there is none, or if it cannot be read twice, like a pipe.</returns>
@@ -45,13 +49,11 @@ internal sealed record ProjectOutline(string File, string? Name, IReadOnlySet<st
                 .Bundle.ComposeFiles.Select(file => Path.GetFullPath(file.Path, environment.WorkingDirectory))
                 .ToList();
             var names = gathered.Reading is ComposeReadResult.ValidStack(var stack, _)
-                ? new ComposeOutline(
-                    stack.Name,
-                    [.. stack.Services.Select(service => service.Name), .. stack.OmittedServices ?? []]
-                )
+                ? ToOutline(stack)
                 : ComposeReader.ReadOutline(gathered.StackName, gathered.Bundle);
             return new(files[0], names?.Name is { Length: > 0 } name ? name : null, (names?.Services ?? []).ToHashSet())
             {
+                Secrets = names?.Secrets ?? [],
                 OverrideFile = files is [_, var second] && DefaultComposeFileNames.IsOverride(second) ? second : null,
             };
         }
@@ -63,8 +65,25 @@ internal sealed record ProjectOutline(string File, string? Name, IReadOnlySet<st
     }
 
     /// <summary>Whether the name is that of a service, or of a replica such as <c>web.2</c>.</summary>
-    public bool Declares(string name) =>
-        Services.Contains(name) || (name.LastIndexOf('.') is > 0 and var dot && Services.Contains(name[..dot]));
+    public bool Declares(string name)
+    {
+        var dot = name.LastIndexOf('.');
+        return Services.Contains(name) || (dot > 0 && Services.Contains(name[..dot]));
+    }
+
+    private static ComposeOutline ToOutline(StackSpec stack)
+    {
+        var prefix = $"{stack.Name}_";
+        var secrets =
+            from secret in stack.Secrets
+            where !secret.External && secret.Name.StartsWith(prefix, StringComparison.Ordinal)
+            select secret.Name[prefix.Length..];
+        return new ComposeOutline(
+            stack.Name,
+            [.. stack.Services.Select(service => service.Name), .. stack.OmittedServices ?? []],
+            [.. secrets]
+        );
+    }
 
     private static bool IsRegularFile(string path) =>
         System.IO.File.Exists(SymbolicLinkResolver.Resolve(path))

@@ -11,11 +11,13 @@ internal sealed record ProjectTarget(CommandContext Context, string Stack, Proje
     /// <summary>What this machine remembers of it; null if it was never deployed from this project.</summary>
     public RememberedTarget? Remembered { get; init; }
 
-    /// <summary>Returns the full name of one of the stack's services, from either of its names.</summary>
+    /// <summary>Returns the full name of one of the stack's services or secrets, from either of its names.</summary>
     public string GetFullName(string service) => $"{Stack}_{GetShortName(service)}";
 
     public string GetShortName(string service) =>
-        Project?.Declares(service) is not true && service.StartsWith($"{Stack}_", StringComparison.Ordinal)
+        Project?.Declares(service) is not true
+        && Project?.Secrets.Contains(service) is not true
+        && service.StartsWith($"{Stack}_", StringComparison.Ordinal)
             ? service[(Stack.Length + 1)..]
             : service;
 

@@ -81,8 +81,9 @@ internal static class UpCommand
         var context = target.Context;
         var list = StackApi.ListServices.Bind(target.Stack);
         var before = (await context.Api.FindAsync(list, ct))?.Items ?? [];
-        if (await DeployCommand.RunAsync(context, builder, ct) is not ExitCode.Ok and var failure)
-            return failure;
+        var exitCode = await DeployCommand.RunAsync(context, builder, ct);
+        if (exitCode != ExitCode.Ok)
+            return exitCode;
 
         var unchanged = (await context.Api.CallAsync(list, ct)).Items.Where(service =>
             (names is [] || names.Contains(service.Name))

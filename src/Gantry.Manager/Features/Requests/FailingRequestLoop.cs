@@ -32,15 +32,19 @@ internal sealed class FailingRequestLoop(
         return services.Count > 0 ? TimeSpan.Zero : null;
     }
 
-    private static string DescribeRelease(Snapshot state, string stack, DateTimeOffset errorsAt) =>
-        state
+    // The errors began at some time during the sample, which may be minutes long.
+    private static string DescribeRelease(Snapshot state, string stack, RequestSample first)
+    {
+        var last = state
             .GetDeployments(stack)
             .LastOrDefault(deployment =>
-                deployment.FromRevision != deployment.ToRevision && deployment.CreatedAt <= errorsAt
-            )
-            is { } last
-            ? $" The last release before the errors was deployment {last.Id.Value.Shown} by {last.CreatedBy}, {(errorsAt - last.CreatedAt).TotalMinutes:0} min earlier{(last.Message is null ? "." : $": {last.Message}")}"
-            : "";
+                deployment.FromRevision != deployment.ToRevision && deployment.CreatedAt <= first.At + first.Length
+            );
+        if (last is null)
+            return "";
+        var minutes = Math.Max(0, (first.At - last.CreatedAt).TotalMinutes);
+        return $" The last release before the errors was deployment {last.Id.Value.Shown} by {last.CreatedBy}, {minutes:0} min earlier{(last.Message is null ? "." : $": {last.Message}")}";
+    }
 
     private static void Put(Transaction tx, ServiceId id, FailingRequests? failing, DateTimeOffset now)
     {

@@ -25,14 +25,13 @@ internal static class FailingRequestRules
             ? RequestCount.Sum(periods)
             : null;
 
-    /// <summary>Returns when the failures that <see cref="FindFailures"/> has found began.</summary>
-    public static DateTimeOffset FindStart(List<RequestSample> samples)
+    /// <summary>Returns the sample in which the failures that <see cref="FindFailures"/> has found began.</summary>
+    public static RequestSample FindStart(List<RequestSample> samples)
     {
         var lastGood = samples.FindLastIndex(sample =>
             sample.Count.Requests > 0 && sample.Count.GetErrorRate() < EndsBelow
         );
-        var first = samples.Skip(lastGood + 1).FirstOrDefault(sample => sample.Failures > 0) ?? samples[^1];
-        return first.At + first.Length;
+        return samples.Skip(lastGood + 1).FirstOrDefault(sample => sample.Failures > 0) ?? samples[^1];
     }
 
     /// <summary>Silence is no recovery.</summary>

@@ -86,7 +86,7 @@ public sealed class RequestRulesTests
     {
         var samples = ToSamples("2 9/9, 3 0/9, 1 0/0, 2 9/9, 1 0/0, 4 9/9");
 
-        Assert.Equal(samples[7].At, FailingRequestRules.FindStart(samples));
+        Assert.Equal(samples[6], FailingRequestRules.FindStart(samples));
     }
 
     [Theory]
