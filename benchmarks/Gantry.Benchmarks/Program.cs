@@ -27,6 +27,7 @@ Benchmark[] all =
     UsageHistoryMemory.Benchmark,
     TokenTiming.Benchmark,
     ReleaseSpeed.Benchmark,
+    ProjectSpeed.Benchmark,
     ServerUnderStrain.Benchmark,
     OpenPages.Benchmark,
     SessionScale.Benchmark,
