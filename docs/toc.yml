@@ -6,24 +6,23 @@
     - href: getting-started.md
     - href: first-stack.md
     - href: cluster.md
+    - href: three-servers.md
     - href: from-compose.md
     - href: from-swarm.md
 - name: Deploy
   items:
+    - href: images.md
+    - href: project-files.md
+    - href: ingress.md
     - href: variables.md
     - href: git.md
     - href: releases.md
     - href: requests.md
-    - href: project-files.md
-    - href: images.md
     - href: registry.md
     - href: standalone.md
     - href: scheduling.md
     - href: autoscaling.md
     - href: restarts-and-schedules.md
-- name: Networking
-  items:
-    - href: ingress.md
     - href: dns.md
 - name: Data
   items:

@@ -1,4 +1,4 @@
-# For the tutorial in docs/getting-started.md: the password is in the repository, encrypted, and the certificate is a wildcard.
+# For the tutorial in docs/three-servers.md: the password is in the repository, encrypted, and the certificate is a wildcard.
 # Set DOMAIN in .env.
 services:
   proxy:

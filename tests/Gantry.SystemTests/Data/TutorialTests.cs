@@ -8,12 +8,12 @@ using Gantry.Testing.Docker;
 
 namespace Gantry.SystemTests.Data;
 
-/// <summary>Runs the commands of docs/getting-started.md from a laptop, against three machines with sshd and ufw.</summary>
+/// <summary>Runs the commands of docs/three-servers.md from a laptop, against three machines with sshd and ufw.</summary>
 [Collection(nameof(Alone))]
 [Trait(Tier.Name, Tier.Smoke)]
 public sealed class TutorialTests : IAsyncDisposable
 {
-    private const string Tutorial = "getting-started.md";
+    private const string Tutorial = "three-servers.md";
 
     private readonly WorkFolder _home = new("laptop");
     private readonly List<SshServer> _servers = [];

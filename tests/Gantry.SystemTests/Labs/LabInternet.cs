@@ -38,7 +38,7 @@ internal sealed class LabInternet(HostNamespace network) : IDisposable
         );
         var pebble = _folder.Write(
             "pebble.json",
-            $$$"""{"pebble": {"listenAddress": "{{{Address}}}:14000", "managementListenAddress": "{{{Address}}}:15000", "certificate": "{{{CertificateFile}}}", "privateKey": "{{{here}}}/key.pem"}}"""
+            $$$"""{"pebble": {"listenAddress": "{{{Address}}}:14000", "managementListenAddress": "{{{Address}}}:15000", "httpPort": 80, "tlsPort": 443, "certificate": "{{{CertificateFile}}}", "privateKey": "{{{here}}}/key.pem"}}"""
         );
         await Task.WhenAll(
             StartDnsAsync(Address, $"@ NS ns\nns A {Address}\n_acme-challenge.alias CNAME delegated", ct),
