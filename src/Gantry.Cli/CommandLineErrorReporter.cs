@@ -22,9 +22,10 @@ internal static class CommandLineErrorReporter
         if (unknown is null)
             return null;
         var path = parseResult.CommandResult.Command.GetFullName();
+        var option = RemoveOptionValue(unknown.Value);
         return CliException.CreateUsageError(
-            $"Unknown option {unknown.Value} for '{path}'.",
-            FindHint(parseResult.CommandResult.Command, unknown.Value) ?? $"See {path} --help."
+            $"Unknown option {option} for '{path}'.",
+            FindHint(parseResult.CommandResult.Command, option) ?? $"See {path} --help."
         );
     }
 
@@ -32,7 +33,7 @@ internal static class CommandLineErrorReporter
     {
         var command = parseResult.CommandResult.Command;
         var path = parseResult.CommandResult.Command.GetFullName();
-        var invalid = parseResult.UnmatchedTokens.Count > 0 ? parseResult.UnmatchedTokens[0] : null;
+        var invalid = parseResult.UnmatchedTokens.Count > 0 ? RemoveOptionValue(parseResult.UnmatchedTokens[0]) : null;
         if (invalid is not null && FindHint(command, invalid) is { } hint)
             return CliException.CreateUsageError($"Unknown command or argument '{invalid}' for '{path}'.", hint);
 
@@ -67,6 +68,9 @@ internal static class CommandLineErrorReporter
                 $"See {command.GetFullName()} --help."
             );
     }
+
+    // The value may be a password.
+    private static string RemoveOptionValue(string word) => word.StartsWith('-') ? word.Split('=')[0] : word;
 
     private static string? FindHint(Command command, string word) =>
         HabitHints.Find(command, word)

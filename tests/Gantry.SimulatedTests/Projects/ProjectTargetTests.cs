@@ -46,8 +46,8 @@ public sealed class ProjectTargetTests
     {
         await using var cluster = await TestCluster.StartAsync();
         cluster.WriteFile("compose.yaml", Shop);
-        await cluster.RunAsync($"context add production unix://{cluster["one"].Settings.SocketPath}");
-        await cluster.RunAsync("context add staging unix:///nowhere");
+        await cluster.RunAsync($"context add production --address unix://{cluster["one"].Settings.SocketPath}");
+        await cluster.RunAsync("context add staging --address unix:///nowhere");
         await cluster.RunAsync("up --context production");
         await cluster.RunAsync("context use staging");
 

@@ -40,6 +40,16 @@ internal static class NodeLoadTableDefinition
                 ),
                 new("CPU LAST HOUR", (node, _) => Sparkline.Render(node.CpuLastHour, Math.Max(1, node.Facts.Cpus))),
             ],
+            OptionalColumns =
+            [
+                "CPU LAST HOUR",
+                "DISK IO",
+                "NET IO",
+                "CPU RESERVED",
+                "MEMORY RESERVED",
+                "MEMORY %",
+                "LOAD",
+            ],
         };
 
     private static string FormatShare(long used, long all) => all == 0 ? "-" : $"{(double)used / all:0%}";

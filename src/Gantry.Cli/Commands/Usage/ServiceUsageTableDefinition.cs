@@ -44,5 +44,8 @@ internal static class ServiceUsageTableDefinition
                 ["id"] = new(usage => [usage.Id.ToString()], FilterMatchMode.Beginning),
                 ["name"] = new(usage => [usage.Service], FilterMatchMode.Part),
             }
-        );
+        )
+        {
+            OptionalColumns = ["CPU LAST HOUR", "DISK IO", "NET IO", "P50 / P95"],
+        };
 }

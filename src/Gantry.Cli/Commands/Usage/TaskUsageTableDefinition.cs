@@ -37,7 +37,10 @@ internal static class TaskUsageTableDefinition
                 ["task"] = new(usage => [usage.Task]),
                 ["node"] = new(usage => [usage.Node]),
             }
-        );
+        )
+        {
+            OptionalColumns = ["DISK IO", "NET IO", "PIDS"],
+        };
 
     private static string FormatMemoryShare(TaskResourceUsage usage, TableCellContext<TaskResourceUsage> cell) =>
         usage.MemoryLimitBytes == 0 ? "-" : $"{(double)usage.MemoryBytes / usage.MemoryLimitBytes:0.0%}";
