@@ -29,13 +29,16 @@ internal sealed class ChangeSubmitter(CommandContext context)
     /// <inheritdoc cref="RememberedTarget.Warnings"/>
     public IReadOnlyList<string>? KnownWarnings { get; init; }
 
+    /// <summary>Printed if the change needs no deployment. Without it, only the server's warnings say why.</summary>
+    public string? UnchangedMessage { get; init; }
+
     /// <summary>With <c>--dry-run</c>, only prints the plan.</summary>
     public async Task<int> RunAsync(ApiRequest<StackChangeResponse> change, CancellationToken ct)
     {
         // Report invalid options before anything is changed.
         CheckOptions();
         if (!context.IsDryRun)
-            return await FollowAsync(await SendAsync(change, ct), isDeploy: false, ct);
+            return await FollowAsync(await SendAsync(change, ct), UnchangedMessage, ct);
         StackChangePlanFormatter.PrintAs(
             context,
             await context.Api.CallAsync(context.WithAnswers(change).AsDryRun(), ct)
@@ -48,7 +51,7 @@ internal sealed class ChangeSubmitter(CommandContext context)
     {
         var response = await SendAsync(deploy, ct);
         Target?.Remember(RepeatedWarnings.ListHashes(response.GetWarningGroups()));
-        var code = await FollowAsync(response, isDeploy: true, ct);
+        var code = await FollowAsync(response, $"{response.Plan.Stack} is already up to date.", ct);
         var isSilent =
             context.IsQuiet
             || context.IsGiven(context.Common.Output)
@@ -76,7 +79,7 @@ internal sealed class ChangeSubmitter(CommandContext context)
         );
 
     /// <summary>With <c>-o</c> the response is printed like a plan, without any other text.</summary>
-    private async Task<int> FollowAsync(StackChangeResponse response, bool isDeploy, CancellationToken ct)
+    private async Task<int> FollowAsync(StackChangeResponse response, string? unchangedMessage, CancellationToken ct)
     {
         var isSilent = context.IsQuiet || context.IsGiven(context.Common.Output);
         if (context.IsGiven(context.Common.Output))
@@ -84,9 +87,8 @@ internal sealed class ChangeSubmitter(CommandContext context)
         PrintNewWarnings(response.GetWarningGroups());
         if (response.DeploymentId is not { } id)
         {
-            // For other changes a warning describes the existing state, for example that the stack is stopped.
-            if (!isSilent && isDeploy)
-                context.Printer.WriteLine($"{response.Plan.Stack} is already up to date.");
+            if (!isSilent && unchangedMessage is not null)
+                context.Printer.WriteLine(unchangedMessage);
             return ExitCode.Ok;
         }
 

@@ -179,9 +179,11 @@ internal static class EnvCommands
                         return ExitCode.Error;
                 }
 
-                return await new ChangeSubmitter(context) { KnownWarnings = target.Remembered?.Warnings }.RunAsync(
-                    change,
-                    ct
-                );
+                var submitter = new ChangeSubmitter(context)
+                {
+                    KnownWarnings = target.Remembered?.Warnings,
+                    UnchangedMessage = $"The variables of {target.Stack} are saved. No service was updated.",
+                };
+                return await submitter.RunAsync(change, ct);
             });
 }
