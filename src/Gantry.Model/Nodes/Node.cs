@@ -42,6 +42,10 @@ public sealed record Node(
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
 
+    /// <summary>Whether its drain also stops the tasks whose replacement waits for another service.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsDrainForced { get; init; }
+
     /// <summary>How many tasks may use each of its GPUs at the same time. Null: one.</summary>
     public int? GpuSharing { get; init; }
 

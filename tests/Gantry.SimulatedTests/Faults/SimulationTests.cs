@@ -7,12 +7,7 @@ namespace Gantry.SimulatedTests.Faults;
 [Trait(Tier.Name, Tier.System)]
 public sealed class SimulationTests
 {
-    /// <summary><c>GANTRY_SEEDS</c> has the first seed, their number, and optionally the distance between them.</summary>
-    public static TheoryData<int> GetSeeds(string fallback) =>
-        Array.ConvertAll((Environment.GetEnvironmentVariable("GANTRY_SEEDS") ?? fallback).Split(' '), int.Parse)
-            is [var first, var count, .. var rest]
-            ? [.. Enumerable.Range(0, count).Select(index => first + (index * rest.FirstOrDefault(1)))]
-            : [];
+    public static TheoryData<int> GetSeeds(string fallback) => [.. Seeds.FromEnvironment(fallback)];
 
     [Theory]
     [MemberData(nameof(GetSeeds), "1 4")]

@@ -71,7 +71,9 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     /// </summary>
     public Action<Snapshot>? BeforeRestart { get; set; }
 
-    private DateTimeOffset Now => _manager.Clock.GetUtcNow();
+    public ScenarioWorkers Workers => _workers;
+
+    public DateTimeOffset Now => _manager.Clock.GetUtcNow();
 
     /// <param name="limits">The transaction limits, or null for those of the memory backend.</param>
     public static async Task<ScenarioCluster> StartAsync(CancellationToken ct, CommitSizeLimits? limits = null)
@@ -222,7 +224,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     private async Task<string> ShowAsync(string[] words, CancellationToken ct) =>
         words switch
         {
-            ["show", "tasks"] => Tasks(),
+            ["show", "tasks"] => FormatTasks(),
             ["show", "nodes"] => Nodes(),
             ["show", "names"] => Names(),
             ["show", "networks"] => Networks(),
@@ -496,7 +498,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             return;
         }
 
-        throw new InvalidOperationException("The cluster does not come to rest: two rules undo each other.");
+        throw new InvalidOperationException($"The cluster does not come to rest: two rules undo each other.\n{FormatTasks()}");
     }
 
     private async Task RunNodeStepAsync(string verb, string[] words, CancellationToken ct)
@@ -568,7 +570,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
                 )
         );
 
-    private string Tasks()
+    public string FormatTasks()
     {
         var state = _store.Current;
         var lines = new StringBuilder();

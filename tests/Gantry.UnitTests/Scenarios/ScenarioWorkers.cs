@@ -11,7 +11,8 @@ namespace Gantry.UnitTests.Scenarios;
 /// Workers without an engine. The image's name says what becomes of a task: <c>app</c> runs, <c>crash</c> ends with 1
 /// as soon as it runs, <c>job</c> ends with 0, <c>missing</c> cannot be pulled, the pull of <c>hanging</c> stalls,
 /// <c>kept</c> runs and is known to be on its node from then on, <c>limited</c> runs without a limit that the engine
-/// leaves out, <c>checked</c> has a health check that a scenario answers.
+/// leaves out, <c>checked</c> has a health check that a scenario answers, <c>warm</c> becomes healthy by itself. On its
+/// route's port, <c>server</c> listens at once, <c>late</c> after a while, and <c>behind</c> while its sidecar runs.
 /// </summary>
 /// <param name="inbox">The inbox of the current manager.</param>
 /// <param name="answers">Whether a node is connected.</param>
@@ -24,7 +25,30 @@ internal sealed class ScenarioWorkers(
 {
     private static readonly TimeSpan PullSilence = TimeSpan.FromMinutes(5);
 
+    private static readonly TimeSpan WarmUpTime = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan LateListenTime = TimeSpan.FromSeconds(8);
+
+    /// <summary>As in the worker's <c>RoutePortMonitor</c>.</summary>
+    private static readonly TimeSpan SidecarTimeout = TimeSpan.FromSeconds(30);
+
     private int _addresses;
+
+    /// <summary>Selects the tasks that exit with 1 as soon as they run, whatever their image.</summary>
+    public Func<ServiceTask, bool> Crashes { get; set; } = _ => false;
+
+    /// <summary>Whether a client would get an answer from the task. The manager's opinion does not count.</summary>
+    public bool IsListening(Snapshot state, ServiceTask task)
+    {
+        if (task.State != TaskState.Running || Crashes(task))
+            return false;
+        return GetImage(state, task) switch
+        {
+            "late" => GetUptime(task) >= LateListenTime,
+            "behind" => state.Tasks.Any(other => other.HostTask == task.Id && other.State == TaskState.Running),
+            "crash" => false,
+            _ => true,
+        };
+    }
 
     /// <summary>Moves every task one step towards its desired state.</summary>
     public async Task StepAsync(CancellationToken ct)
@@ -82,6 +106,11 @@ internal sealed class ScenarioWorkers(
     private static bool Is(ServiceTask task, string name) =>
         (task.Slot > 0 ? task.Name : $"{task.Stack}_{task.Service}") == name;
 
+    private static string GetImage(Snapshot state, ServiceTask task) =>
+        state.FindRevision(task.ServiceId, task.Revision)?.Container.Image ?? "";
+
+    private TimeSpan GetUptime(ServiceTask task) => time.GetUtcNow() - task.Observed.StartedAt ?? TimeSpan.Zero;
+
     private async Task ReportAsync(ServiceTask task, ObservedTaskStatus observed, CancellationToken ct)
     {
         var node = task.NodeId ?? throw new InvalidOperationException($"{task.Name} has no node.");
@@ -90,7 +119,7 @@ internal sealed class ScenarioWorkers(
 
     private ObservedTaskStatus? Next(ServiceTask task)
     {
-        var image = store.Current.FindRevision(task.ServiceId, task.Revision)?.Container.Image ?? "";
+        var image = task.State == TaskState.Running && Crashes(task) ? "crash" : GetImage(store.Current, task);
         if (task.HasEnded)
             return task is { Desired: DesiredTaskState.Remove, Observed.IsContainerGone: false }
                 ? task.Observed with
@@ -130,13 +159,33 @@ internal sealed class ScenarioWorkers(
             (< TaskState.Ready, "kept") => Now(task, TaskState.Ready, "Ready to start.") with { ContainerId = "c" },
             (< TaskState.Ready, _) => Now(task, TaskState.Ready, "Ready to start."),
             (TaskState.Ready, _) when task.Desired == DesiredTaskState.Ready => null,
-            (TaskState.Ready, "checked") => CreateRunningStatus(task) with { Health = TaskHealth.Starting },
+            (TaskState.Ready, "server" or "late" or "behind") => CreateRunningStatus(task) with
+            {
+                IsPortClosed = true,
+                Ports = new TaskPorts(),
+            },
+            (TaskState.Running, "server" or "late" or "behind") => CheckPort(task, image),
+            (TaskState.Running, "warm") => CheckHealth(task),
+            (TaskState.Ready, "checked" or "warm") => CreateRunningStatus(task) with { Health = TaskHealth.Starting },
             (TaskState.Ready, _) => CreateRunningStatus(task),
             (TaskState.Running, "crash") => Now(task, TaskState.Failed, "Exited with code 1.") with { ExitCode = 1 },
             (TaskState.Running, "job") => Now(task, TaskState.Complete, "Exited with code 0.") with { ExitCode = 0 },
             _ => null,
         };
     }
+
+    private ObservedTaskStatus? CheckPort(ServiceTask task, string image)
+    {
+        var status = Now(task, TaskState.Running, "Running.") with { IsPortClosed = false };
+        if (task.Observed.Ports is { Listening: [] } && IsListening(store.Current, task))
+            return status with { Ports = new TaskPorts { Listening = [80] } };
+        return task.Observed.IsPortClosed && image == "behind" && GetUptime(task) >= SidecarTimeout ? status : null;
+    }
+
+    private ObservedTaskStatus? CheckHealth(ServiceTask task) =>
+        task.Observed.Health == TaskHealth.Starting && GetUptime(task) >= WarmUpTime
+            ? Now(task, TaskState.Running, "Running.") with { Health = TaskHealth.Healthy }
+            : null;
 
     private ObservedTaskStatus CreateRunningStatus(ServiceTask task) =>
         Now(task, TaskState.Running, "Running.") with

@@ -67,8 +67,16 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
             Name = request.Name ?? node.Name,
             Clones = request.ForgetClones ? null : node.Clones,
             Availability = request.Availability ?? node.Availability,
+            IsDrainForced = IsDrainForced(node, request),
             GpuSharing = request.GpuSharing ?? node.GpuSharing,
         };
+
+    private static bool IsDrainForced(Node node, NodeUpdateRequest request)
+    {
+        if (request.Availability is null)
+            return node.IsDrainForced;
+        return request.Availability == NodeAvailability.Drain && (request.Force || node.IsDrainForced);
+    }
 
     private static string? Validate(NodeUpdateRequest request, SortedDictionary<string, string> labels)
     {
@@ -81,6 +89,7 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
         next.Name != node.Name ? $"renamed node {node.Name} to {next.Name}"
         : next.Availability != node.Availability
             ? $"set the availability of node {node.Name} to {next.Availability.ToString().ToLowerInvariant()}"
+        : next.IsDrainForced != node.IsDrainForced ? $"forced the drain of node {node.Name}"
         : next.Clones != node.Clones ? $"cleared the refused clones of node {node.Name}"
         : next.GpuSharing != node.GpuSharing ? $"set the GPU sharing of node {node.Name} to {next.GpuSharing}"
         : $"changed the labels of node {node.Name}";

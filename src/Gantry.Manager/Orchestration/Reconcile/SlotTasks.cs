@@ -10,8 +10,10 @@ namespace Gantry.Manager.Orchestration.Reconcile;
 /// <param name="Node">The node; set only for a global service.</param>
 internal sealed record SlotTasks(int Slot, NodeId? Node, IReadOnlyList<ServiceTask> Tasks)
 {
-    /// <summary>The live task of the service's current revision.</summary>
-    public ServiceTask? FindCurrent(int revision) => Tasks.LastOrDefault(t => t.IsLive && t.Revision == revision);
+    /// <summary>The live task of the service's current revision. While it moves, that is the one which serves.</summary>
+    public ServiceTask? FindCurrent(int revision) =>
+        Tasks.FirstOrDefault(t => t.IsInService && t.Revision == revision)
+        ?? Tasks.LastOrDefault(t => t.IsLive && t.Revision == revision);
 
     /// <summary>The live task of an earlier revision.</summary>
     public ServiceTask? FindOld(int revision) => Tasks.LastOrDefault(t => t.IsLive && t.Revision != revision);

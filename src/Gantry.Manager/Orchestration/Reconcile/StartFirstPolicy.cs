@@ -79,13 +79,4 @@ internal static class StartFirstPolicy
             || next.Reservation.MemoryBytes == 0
             || state.GetReservedResources(id).MemoryBytes <= node.Facts.MemoryBytes
         );
-
-    /// <summary>Whether the replacement has progressed far enough for the old task to stop.</summary>
-    public static bool IsReady(Service service, ServiceTask old, ServiceTask successor) =>
-        IsSafe(service) ? successor.IsInService && !AwaitsPort(old, successor) : successor.State >= TaskState.Ready;
-
-    /// <summary>Whether the old task listens on its main port, and its replacement does not yet.</summary>
-    public static bool AwaitsPort(ServiceTask old, ServiceTask successor) =>
-        successor is { IsInService: true, Observed.IsPortClosed: true }
-        && old is { IsInService: true, Observed.IsPortClosed: false };
 }

@@ -101,27 +101,29 @@ internal static class DrainBlockerFinder
         ServiceTask successor
     )
     {
-        if (successor.NodeId is not { } to)
-            return (
-                $"its replacement cannot be placed: {FormatMessage(successor)}{DescribeDisruptionWait(state, service)}",
-                HasNoPlace(successor)
-            );
-        var there = state.Find(to)?.Name ?? "another node";
-        if (StartFirstPolicy.AwaitsPort(task, successor))
-            return ($"its replacement on {there} does not listen on its routed or published port yet", false);
-        if (StartFirstPolicy.IsReady(service, task, successor))
-            return (
-                $"its replacement {(StartFirstPolicy.IsSafe(service) ? "is receiving traffic" : "is ready")}.{DescribeDisruptionWait(state, service)}",
-                false
-            );
-        if (
-            successor.Desired == DesiredTaskState.Ready
-            && ServiceStartPrerequisiteCheck.GetWaitReason(state, service) is { } waiting
-        )
-            return ($"its replacement on {there} is {waiting}", false);
-        return successor.State == TaskState.Running
-            ? ($"its replacement on {there} is running, but not healthy yet", false)
-            : ($"its replacement on {there} is {successor.State.ToDisplayString()}: {FormatMessage(successor)}", false);
+        var waitReason = ServiceStartPrerequisiteCheck.GetWaitReason(state, service);
+
+        // The list changes only with the state, so it leaves out the waits of a few seconds.
+        var replacement = new SlotReplacement(state, service, CanStart: waitReason is null, DateTimeOffset.MaxValue);
+        var obstacle = replacement.Decide(new SlotTasks(task.Slot, Node: null, [task, successor]), task, successor) switch
+        {
+            ReplacementStep.Wait wait => wait.Why,
+            ReplacementStep.GiveUp giveUp => giveUp.Why,
+            _ => (ReplacementObstacle?)null,
+        };
+        var there = successor.NodeId is { } id ? state.Find(id)?.Name : null;
+        var progress = SlotReplacement.StartsFirst(state, service, task, successor) ? "is receiving traffic" : "is ready";
+        var text = obstacle switch
+        {
+            null => $"{progress}.{DescribeDisruptionWait(state, service)}",
+            ReplacementObstacle.Placement =>
+                $"cannot be placed: {FormatMessage(successor)}{DescribeDisruptionWait(state, service)}",
+            ReplacementObstacle.Port => $"on {there} does not listen on its routed or published port yet",
+            ReplacementObstacle.Prerequisite => $"on {there} is {waitReason}",
+            _ when successor.State == TaskState.Running => $"on {there} is running, but not healthy yet",
+            _ => $"on {there} is {successor.State.ToDisplayString()}: {FormatMessage(successor)}",
+        };
+        return ($"its replacement {text}", HasNoPlace(successor));
     }
 
     private static string DescribeDisruptionWait(Snapshot state, Service service)

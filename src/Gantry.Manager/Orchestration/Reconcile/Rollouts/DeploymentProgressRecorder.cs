@@ -462,7 +462,7 @@ internal static class DeploymentProgressRecorder
         if (failures.IsCrashLoop(task) || doneAt is not { } stableAt)
             return false;
         if (stableAt <= context.Now)
-            return RolloutReconciler.IsReachable(context, service, task);
+            return task.HasEnded || context.HasPassed(task, SlotReplacement.GetPublicationTime(service, task));
         context.Schedule.Schedule(service.Stack, stableAt);
         return false;
     }

@@ -133,6 +133,7 @@ internal static class RolloutReconciler
             .SelectMany(slot =>
                 slot.Tasks.Where(t => t.IsLive && t.Revision != service.Revision)
                     .OrderByDescending(t => t.IsInService)
+                    .ThenBy(t => t.Observed.IsPortClosed)
                     .ThenByDescending(t => t.Revision == rollout.FromRevision)
                     .ThenByDescending(t => t.CreatedAt)
                     .Skip(1)
@@ -320,7 +321,7 @@ internal static class RolloutReconciler
             return false;
         }
 
-        var canStop = CanStop(context, service, next, canStart);
+        var canStop = CanStop(context, service, slot, old, next, canStart);
 
         // An old task that has not started is not needed, unless the new one cannot serve in its place yet.
         if (canStop || (old.State < TaskState.Running && canStart && !IsServedByOld(service, old)))
@@ -385,51 +386,41 @@ internal static class RolloutReconciler
             context.Stop(old);
     }
 
-    private static bool CanStop(ReconcileContext context, Service service, ServiceTask next, bool canStart)
+    // When the replacement gives up, the old task stays until RolloutFailure ends the update.
+    private static bool CanStop(
+        ReconcileContext context,
+        Service service,
+        SlotTasks slot,
+        ServiceTask old,
+        ServiceTask next,
+        bool canStart
+    )
     {
         if (RequestGate.Holds(context, service))
             return false;
-        if (!StartFirstPolicy.ShouldStartFirst(context.Tx.State, service, next))
-            return next.State >= TaskState.Ready && canStart;
-        return IsStable(context, next, TaskStabilityCheck.MinStableTime)
-            && IsReachable(context, service, next)
-            && RolloutProgressLimit.CanStopOld(context, service);
-    }
 
-    /// <summary>
-    /// Whether published ports route to the new task. Older workers do not report this, and another process may hold a
-    /// port, so the update continues after a timeout.
-    /// </summary>
-    public static bool IsReachable(ReconcileContext context, Service service, ServiceTask task)
-    {
-        if (task.Observed.IsPublished || context.IsPlan || !service.PublishedPorts.Any() || task.HasEnded)
+        var replacement = new SlotReplacement(context.Tx.State, service, canStart, context.Now);
+        var step = replacement.Decide(slot, old, next);
+        if (step is ReplacementStep.Wait { Until: { } until })
+            context.Schedule.Schedule(service.Id, until);
+        if (step is not ReplacementStep.StopOld)
+            return false;
+        if (!SlotReplacement.StartsFirst(replacement.State, service, old, next))
             return true;
-        return HasServed(context, task, TaskStabilityCheck.PublishTimeout);
+        return !NewRouteCheck.Holds(context, next) && RolloutProgressLimit.CanStopOld(context, service);
     }
 
     private static bool HasServed(ReconcileContext context, ServiceTask task, TimeSpan time)
     {
         if (!task.IsInService || task.InServiceSince + time is not { } due)
             return false;
-        if (due <= context.Now)
-            return true;
-        context.Schedule.Schedule(task.ServiceId, due);
-        context.Schedule.Schedule(task.Stack, due);
-        return false;
+        return context.HasPassed(task, due);
     }
 
-    /// <summary>
-    /// Whether a task does not listen on the port of a new route yet, or on its main port while one of another revision does.
-    /// An unchanged port that is wrong for both holds nothing up.
-    /// </summary>
+    /// <summary>Whether a task does not listen yet on the port of a new route, or on its main port.</summary>
     public static bool AwaitsPort(ReconcileContext context, ServiceTask task) =>
         NewRouteCheck.Holds(context, task)
-        || (
-            task.Observed.IsPortClosed
-            && context
-                .Tx.State.GetTasks(task.ServiceId)
-                .Any(other => other.Revision != task.Revision && StartFirstPolicy.AwaitsPort(other, task))
-        );
+        || (task.Observed.IsPortClosed && SlotReplacement.AwaitsPort(context.Tx.State, task));
 
     public static bool IsStable(ReconcileContext context, ServiceTask task, TimeSpan after)
     {

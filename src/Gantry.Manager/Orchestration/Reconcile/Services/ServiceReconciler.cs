@@ -115,10 +115,7 @@ internal static class ServiceReconciler
     {
         if (ReconcileLiveTasks(context, service, slot, canStart, leaving))
             slot = slot.Reload(context, service.Id);
-        if (!SidecarReconciler.IsOne(service) && TaskMoveReconciler.Apply(context, service, slot, canStart, budget))
-            slot = slot.Reload(context, service.Id);
-        if (!SidecarReconciler.IsOne(service) && TaskDrainReconciler.Apply(context, service, slot, budget, leaving))
-            slot = slot.Reload(context, service.Id);
+        slot = new TaskMoveReconciler(context, service, canStart, budget, leaving).Apply(slot);
         return Fill(context, service, slot, canStart) is { } created ? slot.With(created) : slot;
     }
 
@@ -261,20 +258,15 @@ internal static class ServiceReconciler
         TasksLeavingNode leaving
     )
     {
-        var others = slot.Tasks.Where(t => t.Id != task.Id && !t.IsOver).ToList();
-        if (
-            others.Count > 0
-            && StartFirstPolicy.ShouldStartFirst(state, service, task)
-            && others.TrueForAll(t => t.IsLive && t.Revision != task.Revision)
-        )
-            return true;
-        return StartFirstPolicy.IsSafe(service)
-            && others.TrueForAll(t =>
-                t.IsLive
-                && t.Revision == task.Revision
-                && t.NodeId != task.NodeId
-                && (t.Move is not null || leaving.Contains(t))
-            );
+        return slot.Tasks.Where(other => other.Id != task.Id && !other.IsOver).All(CanRunBeside);
+
+        bool CanRunBeside(ServiceTask old)
+        {
+            if (!old.IsLive || !SlotReplacement.StartsFirst(state, service, old, task))
+                return false;
+            var isMoving = old.NodeId != task.NodeId && (old.Move is not null || leaving.Contains(old));
+            return old.Revision != task.Revision || isMoving;
+        }
     }
 
     /// <returns>The new task; null when none is needed.</returns>
