@@ -7,7 +7,7 @@ namespace Gantry.Compose.Mapping;
 /// <summary>Parses <c>x-gantry.prefer</c>: constraints that nodes should meet, with weights.</summary>
 internal static class NodePreferenceMapper
 {
-    public const int MaxWeight = 100;
+    private const int MaxWeight = 100;
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<NodePreference>> Table = new(
         "services.*.x-gantry.prefer[]",

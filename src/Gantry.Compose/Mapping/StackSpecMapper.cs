@@ -50,7 +50,6 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         services = new TraefikRouteMapper(services, active).AddRoutes();
         services = SentinelEndpointMapper.Apply(services);
         services = PreDeployJobBuilder.AddJobs(services, active);
-        services = TmpfsAffinityMapper.Apply(services, GetUsedVolumes(scope, services, active.Values));
         if (top.Node is { } node)
             services = services.ConvertAll(service => StackExtensionMapper.KeepOnNode(service, node));
         DependsOnResolver.CheckForCycles(all.Values, problems);

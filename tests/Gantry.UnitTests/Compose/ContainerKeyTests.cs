@@ -245,29 +245,6 @@ public sealed class ContainerKeyTests
     }
 
     [Fact]
-    public void Services_that_share_a_tmpfs_volume_follow_the_one_with_data()
-    {
-        var stack = ComposeText.Read(
-            """
-            services:
-              app: {image: a, volumes: ['socket:/s']}
-              db: {image: a, volumes: ['socket:/s', 'data:/d']}
-              other: {image: a, volumes: ['data:/d']}
-            volumes:
-              data: {}
-              socket: {driver_opts: {type: tmpfs, device: tmpfs}}
-            """
-        );
-
-        Assert.Equal(
-            ["app follows db"],
-            stack
-                .AssertAccepted()
-                .Services.SelectMany(s => s.Placement.Affinities.Select(a => $"{s.Name} follows {a.Service}"))
-        );
-    }
-
-    [Fact]
     public void A_link_implies_a_dependency_with_restart_unless_one_is_declared()
     {
         var stack = ComposeText.Read(

@@ -43,12 +43,13 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
                 $"Manager {down.Name} is not reachable, so a reboot of {node.Name} could cost the managers their quorum. Repair or demote it first."
             );
 
-        if (DrainPlanBuilder.FindBlockingService(state, node, change.Now) is { } service)
+        var drain = DrainOutcome.Simulate(state, node, isForced: true, change.Now);
+        if (drain.Unreplaced.FirstOrDefault(unreplaced => unreplaced.Stays) is { Task: var staying })
             throw ApiProblemFactory.CreateRefused(
-                $"Node {node.Name} cannot be drained: several replicas of {service} can run nowhere else, and a drain does not stop them all. Scale the service down first, or reboot on the machine itself."
+                $"Node {node.Name} cannot be drained: several replicas of {staying.Stack}_{staying.Service} cannot be replaced, and a drain does not stop them all. Scale the service down first, or reboot on the machine itself."
             );
 
-        if (!force && DrainPlanBuilder.DescribeWaitingReplacement(state, node) is { } waiting)
+        if (!force && drain.DescribeWaitingReplacement() is { } waiting)
             throw ApiProblemFactory.CreateRefused(
                 $"A reboot of {node.Name} would stop a task that cannot be replaced now. {waiting} Repair that service first, or accept that with --force."
             );

@@ -38,6 +38,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
             .. stack.Services.SelectMany(s =>
                 PlacementConstraintValidator.Validate(s.Placement).Select(p => $"Service '{s.Name}': {p}")
             ),
+            .. GroupPlacementRules.FindConflicts(state, stack),
             .. StackEngineCompatibilityCheck.FindUnmetRequirements(state, stack),
             .. ValidatePorts(state, stack, hidesOwners),
             .. ValidateNetworks(state, stack, hidesOwners),

@@ -24,7 +24,8 @@ internal static class ClusterConvergenceSimulator
     /// <summary>Enough for a round that writes a new task for each slot, and whatever belongs to it.</summary>
     private const int OperationsPerSlot = 4;
 
-    public static Snapshot Simulate(Transaction changed, CommitSizeLimits limits, DateTimeOffset now, IdGenerator ids)
+    /// <param name="failing">Services whose tasks do not go into service.</param>
+    public static Snapshot Simulate(Transaction changed, CommitSizeLimits limits, DateTimeOffset now, IdGenerator ids, IReadOnlySet<ServiceId>? failing = null)
     {
         var state = changed.State;
         var scope = ReconcileScope.FromChanges(GetChanges(changed));
@@ -41,7 +42,7 @@ internal static class ClusterConvergenceSimulator
             // Changes that were already in progress continue too; after the first round, only tasks changed by the last
             // one can progress.
             var tasks = isFirst ? decided.Tasks : deciding.Writes.Select(write => write.Value).OfType<ServiceTask>();
-            WorkerSimulator.Apply(doing, tasks, now);
+            WorkerSimulator.Apply(doing, tasks.Where(task => !IsFailing(task)), now);
             isFirst = false;
 
             if (deciding.Writes.Count == 0 && doing.Writes.Count == 0)
@@ -52,6 +53,8 @@ internal static class ClusterConvergenceSimulator
         }
 
         return state;
+
+        bool IsFailing(ServiceTask task) => task.Desired == DesiredTaskState.Running && failing?.Contains(task.ServiceId) == true;
     }
 
     private static int GetGroupSize(int slots) =>

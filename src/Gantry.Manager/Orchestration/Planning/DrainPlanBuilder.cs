@@ -1,19 +1,30 @@
 using Gantry.Manager.Orchestration.Reconcile;
-using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
-using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Orchestration.Planning;
 
 /// <summary>Finds what cannot leave a node by itself if the node is drained. Pure.</summary>
 internal static class DrainPlanBuilder
 {
-    public static DrainPlan Build(Snapshot state, Node node, DateTimeOffset now) =>
-        new(FindVolumes(state, node, now), FindTasks(state, node, now));
+    public static DrainPlan Build(Snapshot state, Node node, DateTimeOffset now)
+    {
+        var volumes = FindVolumes(state, node, now);
+        var withData = volumes.SelectMany(volume => volume.Services).ToHashSet();
+        List<string> tasks = [];
+        var unreplaced = DrainOutcome.Simulate(state, node, isForced: true, now).Unreplaced;
+        foreach (var task in unreplaced.DistinctBy(task => task.Task.ServiceId))
+        {
+            var service = $"{task.Task.Stack}_{task.Task.Service}";
+            if (task.Obstacle == ReplacementObstacle.Placement && !withData.Contains(service))
+                tasks.Add($"No other node can run {service} ({task.Reason}).");
+        }
+
+        return new DrainPlan(volumes, tasks);
+    }
 
     /// <summary>Returns the volumes on the node without which services cannot run elsewhere.</summary>
     public static List<DrainPlanVolume> FindVolumes(Snapshot state, Node node, DateTimeOffset now) =>
@@ -41,61 +52,6 @@ internal static class DrainPlanBuilder
             },
         ];
 
-    /// <returns>The full name of a service whose <see cref="DisruptionBudget"/> would keep a drain from ending; null if none would.</returns>
-    public static string? FindBlockingService(Snapshot state, Node node, DateTimeOffset now) =>
-        (
-            from task in state.GetTasksOnNode(node.Id)
-            where task is { IsInService: true, Slot: > 0, HostTask: null, Run: null }
-            group task by task.ServiceId into tasks
-            let service = state.Find(tasks.Key)
-            where
-                service is not null
-                && state.Nodes.Any(other => other.Id != node.Id && other.Availability != NodeAvailability.Drain)
-                && tasks.Count(task => FindReason(state, task, now) is not null)
-                    > DisruptionBudget.GetMaxUnavailable(service)
-            select service.FullName
-        ).FirstOrDefault();
-
-    /// <returns>A sentence about a task that would stop first, and whose replacement would wait for a dependency; null if there is none.</returns>
-    public static string? DescribeWaitingReplacement(Snapshot state, Node node) =>
-        (
-            from task in state.GetTasksOnNode(node.Id)
-            where task is { IsInService: true, Slot: > 0, Run: null }
-            let service = state.Find(task.ServiceId)
-            where service is not null && !StartFirstPolicy.IsSafe(service)
-            let reason = ServiceStartPrerequisiteCheck.FindUnmetDependency(state, service)
-            where reason is not null
-            select $"The replacement of {task.Name} would be {reason}."
-        ).FirstOrDefault();
-
     private static string DescribeNoTarget(Snapshot state, Node node, VolumeMovePlan plan) =>
         $"No other node can take it. {state.Nodes.Where(n => n.Id != node.Id).OrderByDescending(n => n.TakesTasks).Select(plan.FindProblem).FirstOrDefault()}".TrimEnd();
-
-    private static List<string> FindTasks(Snapshot state, Node node, DateTimeOffset now) =>
-        [
-            .. from task in state.GetTasksOnNode(node.Id)
-            where task is { IsLive: true, Slot: > 0, HostTask: null } && !state.GetUses(task).Any()
-            where
-                state.Find(task.ServiceId) is not { } service
-                || !SidecarVolumes.FindHomes(state, service, task.Slot).Any()
-            group task by task.ServiceId into tasks
-            let first = tasks.First()
-            let reason = FindReason(state, first, now)
-            where reason is not null
-            orderby first.Name
-            select $"No other node can run {first.Stack}_{first.Service} ({reason}).",
-        ];
-
-    // A service that must run beside another one can follow it.
-    private static string? FindReason(Snapshot state, ServiceTask task, DateTimeOffset now)
-    {
-        var rejections = PendingTaskScheduler
-            .RankNodes(state, task, now)
-            ?.Refusals.Where(r => r.NodeId != task.NodeId && r.Filter != Schedule.Filters.NodeFilterKind.Affinity)
-            .ToList()
-            ?? [];
-        return state.Nodes.Any(n => n.Id != task.NodeId && !rejections.Exists(r => r.NodeId == n.Id)) ? null
-            : rejections.Count > 0 ? rejections[0].ToString()
-            : "the cluster has one node";
-    }
 }

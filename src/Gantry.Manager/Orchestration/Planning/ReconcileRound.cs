@@ -139,7 +139,6 @@ internal static class ReconcileRound
     private static bool MayWaitFor(Snapshot state, Service service, Service other) =>
         ExclusiveResourceHandover.IsNeededBy(state, service)
         || IsTiedByRelease(state, service, other)
-        || TmpfsPlacementRules.FindLeader(state, service)?.Id == other.Id
         || (
             service.FileSpec.Container.Mounts.Count + service.ImageVolumePaths.Count > 0
             && QuorumGroup.MayBePeers(service, other)
@@ -188,6 +187,9 @@ internal static class ReconcileRound
                 else if (!ids.Contains(dependent.Id) && MayWaitFor(state, dependent, moved))
                     ids.Add(dependent.Id);
             }
+
+            var members = PlacementGroup.Find(state, moved)?.Members ?? [];
+            ids.UnionWith(members.Select(member => state.FindService(moved.Stack, member.Name)!.Id));
         }
     }
 }

@@ -11,7 +11,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 
 /// <summary>
 /// Finds running tasks that the placement rules of their service no longer allow on their node: the file was changed,
-/// or a label of the node, or the data of a sidecar has moved, or the service whose tmpfs volume it shares. Pure.
+/// or a label of the node, or its <see cref="PlacementGroup"/> has moved. Pure.
 /// </summary>
 internal static class MisplacedTaskFinder
 {
@@ -21,8 +21,9 @@ internal static class MisplacedTaskFinder
     {
         if (service.Spec.Mode != ServiceMode.Replicated)
             return ReadOnlySet<TaskId>.Empty;
-        var (placement, followsSidecars) = (service.Spec.Placement, FollowsSidecars(state, service));
-        if (!followsSidecars && !HasRules(placement))
+        var placement = service.Spec.Placement;
+        var group = PlacementGroup.Find(state, service);
+        if (group is null && !HasRules(placement))
             return ReadOnlySet<TaskId>.Empty;
 
         var requirements = new LoadIndependentNodeRequirements(placement);
@@ -41,11 +42,8 @@ internal static class MisplacedTaskFinder
                 misplaced.UnionWith(onNode.OrderBy(t => t.Slot).Skip(placement.MaxReplicasPerNode).Select(t => t.Id));
         }
 
-        misplaced.UnionWith(
-            placed.Where(t => followsSidecars && SidecarVolumes.IsAway(state, service, t)).Select(t => t.Id)
-        );
-
-        misplaced.UnionWith(TmpfsPlacementRules.FindSeparated(state, service, placed, now).Select(t => t.Id));
+        if (group is not null)
+            misplaced.UnionWith(placed.Where(t => GroupPlacementRules.CanRejoin(state, group, service, t, now)).Select(t => t.Id));
 
         // Affinities hold when a task is placed: it does not follow a neighbour that moves later, only a changed file.
         if (service.AffinityChangedAt is { } changed)
@@ -64,12 +62,6 @@ internal static class MisplacedTaskFinder
                 Affinities.Count: 0,
                 AntiAffinities.Count: 0
             };
-
-    // Its own data comes first.
-    private static bool FollowsSidecars(Snapshot state, Service service) =>
-        SidecarVolumes.FindSidecars(state, service).Any()
-        && !state.GetUses(service).Any()
-        && HostFolderRules.FindPin(state, service) is null;
 
     private static bool ViolatesAffinity(Snapshot state, ServiceTask task, DateTimeOffset now) =>
         PendingTaskScheduler

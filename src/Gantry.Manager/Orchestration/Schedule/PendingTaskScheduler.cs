@@ -108,7 +108,7 @@ internal sealed class PendingTaskScheduler
         );
         request = VolumePlacementRules.Apply(request, state, service, revision.Container, task.Slot);
         return new TaskPlacer(SchedulerNodeBuilder.Build(state)).RankNodes(
-            TmpfsPlacementRules.Apply(request, state, service),
+            GroupPlacementRules.Apply(request, state, service, task.Slot),
             slot
         );
     }
@@ -252,6 +252,10 @@ internal sealed class PendingTaskScheduler
     {
         if (!_seen.Add(service.Id))
             return;
+
+        var group = PlacementGroup.Find(_state, service);
+        if (group is not null && group.IsFollower(service))
+            PlaceWithDependencies(_state.FindService(service.Stack, group.Leader.Name)!);
         var tasks = _state.GetTasks(service.Id).ToList();
         var waiting = tasks.FindAll(task => task.WantsNode && !IsEarly(task) && !IsWaitingForVolume(service, task));
         foreach (var returned in tasks.Where(HasJustReturned))
@@ -263,10 +267,7 @@ internal sealed class PendingTaskScheduler
 
             // If a task finds no node and its message is unchanged, nothing is written, so the transaction may have
             // room for more.
-            var isOneByOne =
-                VolumePlacementRules.HasPerSlotRules(service, revision.Container)
-                || SidecarVolumes.FindSidecars(_state, service).Any()
-                || TmpfsPlacementRules.FindLeader(_state, service) is not null;
+            var isOneByOne = group is not null || VolumePlacementRules.HasPerSlotRules(service, revision.Container);
             for (var placed = 0; placed < alike.Count && !_tx.IsFull; )
             {
                 var fitting = alike.GetRange(placed, isOneByOne ? 1 : Math.Min(_tx.Room, alike.Count - placed));
@@ -324,14 +325,14 @@ internal sealed class PendingTaskScheduler
 
         // A service follows one with the same host folder or tmpfs volume, which may have been placed in this round.
         var state =
-            HostPaths.GetMounted(service.Spec).Any() || TmpfsPlacementRules.FindLeader(_state, service) is not null
+            HostPaths.GetMounted(service.Spec).Any() || PlacementGroup.Find(_state, service) is not null
                 ? _tx.State
                 : _state;
         request = VolumePlacementRules.Apply(request, state, service, container, waiting[0].Slot);
-        var tied = TmpfsPlacementRules.Apply(request, state, service);
+        var tied = GroupPlacementRules.Apply(request, state, service, waiting[0].Slot);
         var result = _placer.Place(tied);
 
-        // The volume may be only for temporary files, so a task that does not fit there runs elsewhere.
+        // A task may be of use without the rest of its group, so one that does not fit there runs elsewhere.
         if (!ReferenceEquals(tied, request) && result.Decisions is [PlacementDecision.Unschedulable])
             result = _placer.Place(request);
         for (var i = 0; i < waiting.Count; i++)

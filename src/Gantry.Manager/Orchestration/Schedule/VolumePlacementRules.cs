@@ -22,28 +22,14 @@ internal static class VolumePlacementRules
             .GetVolumes(container)
             .Any(name => VolumeNameTemplate.IsTemplate(name) || VolumeUse.NeedsVolumePerNode(service.Spec));
 
-    /// <summary>Adds the rules of one slot to a request, for its volumes, its host folders, and the volumes of its sidecars.</summary>
+    /// <summary>Adds the rules of one slot to a request, for its volumes and its host folders.</summary>
     public static PlacementRequest Apply(
         PlacementRequest request,
         Snapshot state,
         Service service,
         ContainerSpec container,
         int slot
-    )
-    {
-        request = HostFolderPlacementRules.Apply(
-            ApplyVolumes(request, state, service, container, slot),
-            state,
-            service
-        );
-        return
-            request.IsTiedToData
-            || SidecarVolumes.FindHomes(state, service, slot).ToList() is not [var (volume, home), ..]
-            ? request
-            : request.TieToData(state.Nodes.Where(node => node.Id != home.Id), node =>
-                VolumeFilter.DescribeRejection(volume.Name, [home], node)
-            );
-    }
+    ) => HostFolderPlacementRules.Apply(ApplyVolumes(request, state, service, container, slot), state, service);
 
     private static PlacementRequest ApplyVolumes(
         PlacementRequest request,

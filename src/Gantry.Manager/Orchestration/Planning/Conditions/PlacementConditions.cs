@@ -44,22 +44,28 @@ internal static class PlacementConditions
     }
 
     // Only the user knows whether the services need the same files, as they do for a socket.
-    private static Condition? FindUnsharedTmpfs(Snapshot state, Service service) =>
-        (
-            from task in TmpfsPlacementRules.FindApart(state, service, state.GetTasks(service.Id))
-            where task.IsInService
-            let other = TmpfsPlacementRules.FindLeader(state, service)?.FullName
-            select new Condition(
-                Condition.OfService,
-                service.FullName,
-                ConditionType.TmpfsNotShared,
-                ConditionReason.Unschedulable,
-                $"{task.Name} runs on another node than {other}, so they have different files in their tmpfs volume.",
-                "Let them run on the same nodes. If they share no files, give each its own tmpfs mount."
-            )
-            {
-                Stack = service.Stack,
-                Since = task.InServiceSince,
-            }
-        ).FirstOrDefault();
+    private static Condition? FindUnsharedTmpfs(Snapshot state, Service service)
+    {
+        if (service.Container.Mounts.Count == 0)
+            return null;
+        if (PlacementGroup.Find(state, service) is not { } group || !group.IsFollower(service))
+            return null;
+        var apart = state
+            .GetTasks(service.Id)
+            .FirstOrDefault(task => task.IsInService && GroupPlacementRules.IsApart(state, group, service, task));
+        if (apart is null)
+            return null;
+        return new Condition(
+            Condition.OfService,
+            service.FullName,
+            ConditionType.TmpfsNotShared,
+            ConditionReason.Unschedulable,
+            $"{apart.Name} runs on another node than {service.Stack}_{group.Leader.Name}, so they have different files in their tmpfs volume.",
+            "Let them run on the same nodes. If they share no files, give each its own tmpfs mount."
+        )
+        {
+            Stack = service.Stack,
+            Since = apart.InServiceSince,
+        };
+    }
 }
