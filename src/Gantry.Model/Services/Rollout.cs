@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.Services;
 
 /// <summary>
@@ -17,6 +19,10 @@ public sealed record Rollout(int FromRevision, int ToRevision, DateTimeOffset St
 
     /// <summary>Whether the rollout restores a previously working version.</summary>
     public bool IsRollback { get; init; }
+
+    /// <summary>The main port, if a task listened on it when the update began. The new tasks must listen on it too.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? ServedPort { get; init; }
 
     /// <summary>A user has paused it: no further task is replaced.</summary>
     public bool IsPaused { get; init; }

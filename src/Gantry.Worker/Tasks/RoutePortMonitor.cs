@@ -47,7 +47,7 @@ internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider t
         if (_ports?.IsListening(routePort) == true || IsLeftToSidecar(task))
             _openedMainPort ??= mainPort;
         _waitingSince = HasListenedOnAll(wanted) ? null : _waitingSince ?? time.GetTimestamp();
-        return status with { IsPortClosed = _openedMainPort is null, Ports = task.RoutePorts is null ? null : _ports };
+        return status with { IsPortClosed = _openedMainPort is null, Ports = _ports };
     }
 
     private void ForgetOutdated(AssignedTask task, int? mainPort)

@@ -29,6 +29,26 @@ public sealed class RoutePortTests
         Assert.Equal(["1 slow", "2 slow", "3 slow"], cluster.ListVersions());
     }
 
+    [Theory]
+    [InlineData("x-gantry: {ingress: {host: shop.test, port: 80}, release: {progress_deadline: 30s} }")]
+    [InlineData("ports: ['8080:80'], x-gantry: {release: {progress_deadline: 30s} }")]
+    public async Task A_version_that_stops_first_and_never_listens_is_rolled_back(string access)
+    {
+        var stack = $$"""
+            services:
+              web: {image: 'sim:runs', environment: {VERSION: old}, volumes: ['data:/data'], {{access}} }
+            volumes: {data: {} }
+            """;
+        await using var cluster = await StartAsync();
+        await cluster.DeployAsync("shop", stack);
+        cluster.WriteFile("compose.yaml", stack.Replace("old", "slow", StringComparison.Ordinal));
+
+        var failed = await cluster.RunAsync("deploy shop --yes --timeout 2m", ExitCode.DeploymentFailed);
+
+        Assert.Contains("does not listen", failed.Error, StringComparison.Ordinal);
+        Assert.Equal(["1 old"], cluster.ListVersions());
+    }
+
     [Fact]
     public async Task A_service_whose_sidecar_listens_stops_waiting_for_the_port()
     {

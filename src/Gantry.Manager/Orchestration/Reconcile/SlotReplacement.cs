@@ -20,12 +20,15 @@ internal sealed record SlotReplacement(Snapshot State, Service Service, bool Can
     /// <summary>After a replacement on another node has failed, no other is tried for this time.</summary>
     public static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(1);
 
-    /// <summary>Whether a task does not listen on its main port, while one that it replaces does.</summary>
+    /// <summary>Whether a task does not listen on its main port, although one that it replaces does or did.</summary>
     /// <remarks>A port that is wrong for the old and the new version holds nothing up.</remarks>
     public static bool AwaitsPort(Snapshot state, ServiceTask next)
     {
         if (!next.IsInService || !next.Observed.IsPortClosed)
             return false;
+        if (state.Find(next.ServiceId) is { Rollout: { ServedPort: { } port } rollout } service
+            && rollout.ToRevision == next.Revision && port == service.FileSpec.FindMainPort())
+            return true;
         return state
             .GetTasks(next.ServiceId)
             .Where(other => other.Revision != next.Revision || (next.Slot > 0 && other.Slot == next.Slot))

@@ -459,7 +459,7 @@ internal static class DeploymentProgressRecorder
             service.UpdatePolicy.Monitor is { } monitor && task.IsInService
                 ? task.InServiceSince + monitor
                 : task.GetStableTime(failures.GetProofTime(task));
-        if (failures.IsCrashLoop(task) || doneAt is not { } stableAt)
+        if (failures.IsCrashLoop(task) || doneAt is not { } stableAt || RolloutReconciler.AwaitsPort(context, task))
             return false;
         if (stableAt <= context.Now)
             return task.HasEnded || context.HasPassed(task, SlotReplacement.GetPublicationTime(service, task));

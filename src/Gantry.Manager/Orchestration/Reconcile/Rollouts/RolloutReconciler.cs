@@ -113,8 +113,18 @@ internal static class RolloutReconciler
             ? new Rollout(GetSourceRevision(context, service, slots, old), service.Revision, context.Now)
             {
                 IsRollback = service.IsRollingBack,
+                ServedPort = FindServedPort(service, slots),
             }
             : null;
+    }
+
+    // An update that is replaced, as by its rollback, may already have stopped the last task that listened.
+    private static int? FindServedPort(Service service, IReadOnlyList<SlotTasks> slots)
+    {
+        if (service.FileSpec.FindMainPort() is not { } port)
+            return null;
+        var isServed = slots.SelectMany(slot => slot.Tasks).Any(task => task.IsInService && task.Observed.Ports?.IsListening(port) == true);
+        return isServed || service.Rollout?.ServedPort == port ? port : null;
     }
 
     /// <summary>
@@ -220,7 +230,7 @@ internal static class RolloutReconciler
 
     private static bool IsProven(ReconcileContext context, Service service, SlotTasks slot) =>
         slot.FindCurrent(service.Revision) is { } task
-            ? HasServed(context, task, service.UpdatePolicy.Monitor ?? MonitorPeriod)
+            ? HasServed(context, task, service.UpdatePolicy.Monitor ?? MonitorPeriod) && !AwaitsPort(context, task)
             : slot.Newest is null or { IsOver: true };
 
     private static void Advance(
