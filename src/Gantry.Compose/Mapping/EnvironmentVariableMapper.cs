@@ -131,7 +131,9 @@ internal static class EnvironmentVariableMapper
                 item.ReportError(
                     "file_missing",
                     $"Env file {ComposeProblemCollector.Quote(path)} not found.",
-                    "Create the file, or set `required: false` next to its path."
+                    PathNormalizer.Clean(path) == ".env"
+                        ? "Create the file, or store its variables in the cluster with 'gantry env import FILE'."
+                        : "Create the file, or set `required: false` next to its path."
                 );
             return;
         }

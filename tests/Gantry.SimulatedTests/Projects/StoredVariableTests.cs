@@ -64,6 +64,52 @@ public sealed class StoredVariableTests
         Assert.Equal("A\nB\n", (await cluster.RunAsync("env ls -q")).Out);
     }
 
+    [Theory]
+    [InlineData("env_file: .env")]
+    [InlineData("environment: {A: '${A:-development}', B: $B}")]
+    public async Task A_checkout_without_the_env_file_does_not_wipe_its_variables(string use)
+    {
+        await using var cluster = await StartAsync($"{{name: shop, services: {{web: {{image: 'sim:runs', {use} }} }} }}", "A=1\nB=2\n");
+        await cluster.RunAsync("env set OTHER=1");
+        cluster.WriteFile("saved.env", "A=1\nB=2\n");
+        cluster.WriteFile(".env", "");
+
+        var refused = await cluster.TryRunAsync("up --yes");
+
+        Assert.Contains("values for A, B", refused.Error, StringComparison.Ordinal);
+        Assert.Equal("1 2", Read(cluster));
+        await cluster.RunAsync("env import saved.env");
+        await cluster.RunAsync("up");
+        Assert.Equal("1 2", Read(cluster));
+    }
+
+    [Fact]
+    public async Task A_variable_can_be_taken_out_of_the_env_file()
+    {
+        await using var cluster = await StartAsync(Shop, "A=1\nB=2\n");
+        cluster.WriteFile(".env", "A=1\n");
+
+        await cluster.RunAsync("up");
+
+        Assert.Equal("1 none", Read(cluster));
+    }
+
+    [Fact]
+    public async Task A_change_leaves_a_service_stopped_and_says_when_the_env_file_takes_over()
+    {
+        await using var cluster = await StartAsync(
+            "{name: shop, services: {web: {image: 'sim:runs', environment: {A: $A}}, db: {image: 'sim:runs'}}}",
+            "A=laptop\n"
+        );
+        await cluster.RunAsync("stop db");
+
+        await cluster.RunAsync("env set A=stored");
+        var removed = await cluster.RunAsync("env rm A");
+
+        Assert.Empty(cluster.RunningContainers("shop_db"));
+        Assert.Contains("from the .env", removed.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_viewer_sees_no_value_and_a_deployer_gains_no_access_through_one()
     {

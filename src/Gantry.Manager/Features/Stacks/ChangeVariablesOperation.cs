@@ -48,7 +48,7 @@ internal sealed partial class ChangeVariablesOperation(
         var request = new DeployRequest(bundle, Message: $"Change of {FormatNames(change)}") { KeepsFiles = true };
         var extension = CreateExtension(edit);
         if (!state.FindStack(name)!.IsStopped)
-            return await deploy.RunAsync(name, request, condition, call, extension, ct);
+            return WithFallbackNote(await deploy.RunAsync(name, request, condition, call, extension, ct), change, bundle);
 
         // The caller must be allowed to deploy the result, although a later deploy does that.
         var check = await deploy.RunAsync(name, request, condition, call with { IsDryRun = true }, extension, ct);
@@ -60,6 +60,15 @@ internal sealed partial class ChangeVariablesOperation(
                 call,
                 ct
             );
+    }
+
+    private static StackChangeReport WithFallbackNote(StackChangeReport report, ChangeVariablesRequest change, Bundle bundle)
+    {
+        var local = LocalVariableRules.ListSupplied(bundle).Intersect(change.Remove ?? []).Order(StringComparer.Ordinal).ToList();
+        if (local.Count == 0 || report.Outcome.IsRefusal)
+            return report;
+        var note = $"Without a stored value, {string.Join(", ", local)} will have that from the .env of the last deploy.";
+        return report with { Outcome = report.Outcome.WithWarnings([new("local_variable", [note])]) };
     }
 
     private DeployExtension CreateExtension(Edit edit) =>
@@ -76,7 +85,12 @@ internal sealed partial class ChangeVariablesOperation(
             AfterCommit = (context, _) =>
             {
                 context.StoreVariables(cipher, edit.Stack, edit.After);
-                context.Tx.AdvanceSource(edit.Base.FindStack(edit.Stack)!);
+                var before = edit.Base.FindStack(edit.Stack)!;
+                context.Tx.AdvanceSource(before);
+
+                // Unlike a deploy, a change of variables starts no service that a user has stopped.
+                if (before.StoppedServices is [_, ..] stopped)
+                    context.Tx.Put(context.Tx.State.FindStack(edit.Stack)! with { StoppedServices = stopped });
             },
         };
 

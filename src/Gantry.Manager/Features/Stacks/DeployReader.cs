@@ -2,6 +2,7 @@ using Gantry.Compose.Projects;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Images;
+using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
@@ -49,7 +50,19 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
             },
             deployed,
             state.GetEnvironment(name).Version
-        );
+        )
+        {
+            Dangers = FindLostVariables(state, name, request) is { } danger ? [danger] : [],
+        };
+    }
+
+    private SuspectedDanger? FindLostVariables(Snapshot state, string name, DeployRequest request)
+    {
+        if (request.KeepsFiles || state.FindStack(name) is not { IsRemoved: false })
+            return null;
+        return state.FindNewestRevision(name) is { } last
+            ? LocalVariableRules.FindLoss(name, cipher.OpenBundle(last), request.Bundle)
+            : null;
     }
 
     public DeployInputs GetInputs(string stack)

@@ -76,7 +76,7 @@ internal sealed class DeployResolver(
                 .. compose.Notices,
             ],
             FileAnswers = project.Declared,
-            Dangers = project.Dangers,
+            Dangers = [.. deploy.Dangers, .. project.Dangers],
             Secrets = [.. values.Select(value => value with { IsForCommand = request.Run is not null })],
             Trees = call.IsDryRun ? [] : await files.StoreAsync(project, ct),
         };

@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Model.Api;
 using Gantry.Model.Stacks;
 
@@ -13,4 +14,8 @@ internal sealed record ParsedDeploy(
     ComposeReadOutcome.ParsedCompose Compose,
     StackRevision? Base,
     int VariablesVersion
-);
+)
+{
+    /// <summary>The dangers that follow from the request alone.</summary>
+    public IReadOnlyList<SuspectedDanger> Dangers { get; init; } = [];
+}
