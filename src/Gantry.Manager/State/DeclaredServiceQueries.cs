@@ -1,3 +1,4 @@
+using Gantry.Model.Backups;
 using Gantry.Model.Services;
 
 namespace Gantry.Manager.State;
@@ -50,6 +51,8 @@ internal static class DeclaredServiceQueries
                         d.Service == job.Name && d.Condition == DependencyCondition.CompletedSuccessfully
                     )
                 );
+
+        public bool HasBackups(string stack) => state.GetAll<VolumeBackup>().Any(backup => backup.Stack == stack);
 
         /// <summary>Whether another service uses the network of this one.</summary>
         public bool HasNetworkSidecar(Service service) =>

@@ -74,7 +74,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
             throw EngineException.CreateRefused(
                 null,
                 new EngineCallDescription("mount the volume", spec.Name),
-                $"a volume with this name exists on this node, but does not belong to stack {spec.Stack}. Remove it, or mount a named volume at its path"
+                $"a volume with this name exists on this node, but does not belong to stack {spec.Stack}. To use its data, mount it as an external volume at that path. Otherwise remove it"
             );
         await EnsureAsync(spec, mustBePlain: false, onWaiting, ct);
     }

@@ -18,7 +18,7 @@ internal static class ProjectCommands
         var volumes = new Option<bool>("--volumes", "-v")
         {
             Description =
-                "Remove the stack with its history, its variables and the data in its volumes, like 'gantry stack rm --volumes'",
+                "Remove the stack with its history and the data in its volumes, like 'gantry stack rm --volumes'",
         };
         var orphans = new Option<bool>("--remove-orphans")
         {

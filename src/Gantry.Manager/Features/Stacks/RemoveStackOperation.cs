@@ -38,10 +38,28 @@ internal sealed class RemoveStackOperation(ControlOperationExecutor executor)
             .Select(volume => volume.Name)
             .Where(ProjectVolumeName.HoldsFolder)
             .ToList();
-        return context.RemoveStack(stack, volumes) with
-        {
-            Warnings = volumes && kept.Count > 0 ? [ProjectVolumeName.DescribeKept(kept)] : [],
-        };
+        List<string> warnings = [];
+        if (volumes && kept.Count > 0)
+            warnings.Add(ProjectVolumeName.DescribeKept(kept));
+        if (volumes && DescribeStoredValues(context.Tx.State, name) is { } values)
+            warnings.Add(values);
+        return context.RemoveStack(stack, volumes) with { Warnings = warnings };
+    }
+
+    private static string? DescribeStoredValues(Snapshot state, string stack)
+    {
+        var values = state
+            .Secrets.Where(secret => secret.Stack == stack && secret.IsStored)
+            .Select(secret => $"secret {secret.Name}")
+            .Distinct()
+            .ToList();
+        if (state.GetEnvironment(stack).SealedVariables is [_, ..])
+            values.Add("the stored variables");
+        if (values.Count == 0)
+            return null;
+        return state.HasBackups(stack)
+            ? $"These stay, because the backups of {stack} may need them: {string.Join(", ", values)}."
+            : $"These are deleted too: {string.Join(", ", values)}.";
     }
 
     // The removal would wait for that service, and then delete what it has written meanwhile.

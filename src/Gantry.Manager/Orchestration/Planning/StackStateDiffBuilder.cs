@@ -36,7 +36,7 @@ internal static class StackStateDiffBuilder
                     .Select(c => c with { MissingImage = FindMissingImage(after, stack, c) }),
             ],
             RemovedEndpoints = RemovedEndpointFinder.Find(stack, before, after) is [_, ..] removed ? removed : null,
-            ChangesVariables = GetVersion(before) != GetVersion(after),
+            ChangesVariables = !removesVolumes && GetVersion(before) != GetVersion(after),
             Networks = DiffNetworks(stack, before, after),
             Volumes = DiffVolumes(stack, before, after, removesVolumes),
         };

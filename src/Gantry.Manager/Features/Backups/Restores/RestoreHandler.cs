@@ -117,7 +117,7 @@ internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspec
             isWritable: false,
             access => new NodeCommand.RestoreVolumes(
                 access,
-                [.. input.Volumes.Select(name => VolumeLocator.GetSpecToRestore(attempt.State, name, node))],
+                [.. input.Volumes.Select(name => GetSpec(attempt.State, backup, name, node))],
                 input.Snapshots,
                 input.Path
             ),
@@ -133,5 +133,16 @@ internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspec
                 .FirstOrDefault(user =>
                     user.Subject == $"backup/{backup.Service}" || user.Type == NodeOperationType.SnapshotStack
                 );
+    }
+
+    // A node mounts a volume without a name in the file only for the stack in its label, which may not exist now.
+    private static VolumeSpec GetSpec(Snapshot state, VolumeBackup backup, string name, Node node)
+    {
+        var spec = VolumeLocator.GetSpecToRestore(state, name, node);
+        var ending = backup
+            .Snapshots.Where(snapshot => snapshot.Volume.StartsWith($"{backup.Service}.", StringComparison.Ordinal))
+            .Select(snapshot => snapshot.Volume[backup.Stack.Length..])
+            .FirstOrDefault(rest => name.EndsWith(rest, StringComparison.Ordinal));
+        return ending is null ? spec : spec with { Stack = spec.Stack ?? name[..^ending.Length] };
     }
 }

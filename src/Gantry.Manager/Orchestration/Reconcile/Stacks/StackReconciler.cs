@@ -302,16 +302,16 @@ internal static class StackReconciler
         return [];
     }
 
-    // Kept volumes may be useless without the passwords that only the cluster has.
+    // Kept volumes and backups may be useless without the passwords that only the cluster has.
     private static void RemoveSecretsAndVariables(Transaction tx, Stack stack)
     {
+        var keepsData = !stack.RemovesVolumes || tx.State.HasBackups(stack.Name);
         var removed = tx.State.Secrets.Where(secret =>
-            secret.Stack == stack.Name
-            && (stack.RemovesVolumes || tx.State.FindSecret(secret.Kind, secret.Name)?.IsStored != true)
+            secret.Stack == stack.Name && !(keepsData && tx.State.FindSecret(secret.Kind, secret.Name)!.IsStored)
         );
         foreach (var secret in removed.ToList())
             tx.Remove(secret);
-        if (stack.RemovesVolumes && tx.State.FindByName<StackEnvironment>(stack.Name) is { } environment)
+        if (!keepsData && tx.State.FindByName<StackEnvironment>(stack.Name) is { } environment)
             tx.Remove(environment);
     }
 
