@@ -34,6 +34,14 @@ internal static class CommandLineErrorReporter
         var command = parseResult.CommandResult.Command;
         var path = parseResult.CommandResult.Command.GetFullName();
         var invalid = parseResult.UnmatchedTokens.Count > 0 ? RemoveOptionValue(parseResult.UnmatchedTokens[0]) : null;
+
+        // The parser skips an unknown first word, as in 'gantry compose up'.
+        if (
+            invalid is not null
+            && invalid == parseResult.Tokens[0].Value
+            && HabitHints.Find(parseResult.RootCommandResult.Command, invalid) is { } habit
+        )
+            return CliException.CreateUsageError($"Unknown command or argument '{invalid}' for 'gantry'.", habit);
         if (invalid is not null && FindHint(command, invalid) is { } hint)
             return CliException.CreateUsageError($"Unknown command or argument '{invalid}' for '{path}'.", hint);
 
@@ -52,7 +60,8 @@ internal static class CommandLineErrorReporter
                 ? $"'{path}' needs a subcommand: {string.Join(", ", command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name))}."
             : invalid is not null ? $"Unknown argument '{invalid}' for '{path}'."
             : parseResult.Errors[0].Message;
-        return CliException.CreateUsageError(message, $"See {path} --help.");
+        var general = invalid?.StartsWith('-') == true ? null : HabitHints.FindGeneral(command);
+        return CliException.CreateUsageError(message, general ?? $"See {path} --help.");
     }
 
     /// <summary>Detects Compose's options before a command that works on no project, where they would have no effect.</summary>

@@ -6,7 +6,7 @@ namespace Gantry.Cli;
 /// <summary>What to use instead of the commands and options of Compose, docker and kubectl that Gantry does not have.</summary>
 internal static class HabitHints
 {
-    /// <summary>By the command and the unknown word after it.</summary>
+    /// <summary>By the command and the unknown word after it. A star stands for any argument, or a missing one.</summary>
     private static readonly Dictionary<string, string> Hints = new (string[] Words, string Hint)[]
     {
         (["gantry compose", "gantry docker-compose"], "Leave out this word, for example: gantry up"),
@@ -70,6 +70,15 @@ internal static class HabitHints
             ["gantry up --no-start", "gantry up --no-recreate"],
             "'gantry plan' shows what a deploy would do, and 'gantry start' starts what is stopped without changing it."
         ),
+        (["gantry up --quiet-pull", "gantry up --quiet-build"], "Use --quiet, or leave this option out."),
+        (["gantry uninstall"], "On the server, run: gantry server uninstall"),
+        (["gantry env unset", "gantry env delete"], "Use: gantry env rm NAME"),
+        (["gantry env get", "gantry env show"], "Use: gantry env ls"),
+        (["gantry down *"], "'gantry down' takes the whole project down. For some services: gantry stop SERVICE"),
+        (
+            ["gantry config *"],
+            "For Compose's 'config', use: gantry stack config. For the cluster's configs: gantry config --help"
+        ),
         (["gantry up --wait-timeout"], "Use --timeout, for example --timeout 5m."),
         (
             ["gantry up --abort-on-container-exit", "gantry up --exit-code-from"],
@@ -113,4 +122,7 @@ internal static class HabitHints
     /// <returns>Null if the word is no known habit.</returns>
     public static string? Find(Command command, string word) =>
         Hints.GetValueOrDefault($"{command.GetFullName()} {word.Split('=')[0]}");
+
+    /// <summary>Returns the hint for a command whose argument or subcommand is wrong or missing; null if it has none.</summary>
+    public static string? FindGeneral(Command command) => Find(command, "*");
 }

@@ -7,7 +7,10 @@ public static class Seeds
     /// <param name="fallback">In the same format.</param>
     public static IEnumerable<int> FromEnvironment(string fallback)
     {
-        var numbers = Array.ConvertAll((Environment.GetEnvironmentVariable("GANTRY_SEEDS") ?? fallback).Split(' '), int.Parse);
+        var numbers = Array.ConvertAll(
+            (Environment.GetEnvironmentVariable("GANTRY_SEEDS") ?? fallback).Split(' '),
+            int.Parse
+        );
         var distance = numbers.Length > 2 ? numbers[2] : 1;
         return Enumerable.Range(0, numbers[1]).Select(index => numbers[0] + (index * distance));
     }

@@ -341,7 +341,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
         new(
             ExitCode.Unreachable,
             $"No server is listening at {address}.",
-            "Start a server with gantry server, or select another one with --host or --context.",
+            "Use gantry cluster init root@HOST to set up a server, gantry login or the whole GANTRY_TOKEN to reach one, or gantry server to start one here.",
             cause
         );
 

@@ -472,7 +472,10 @@ internal sealed record NodeAssignments(
     private static bool HasNetworkSidecar(Snapshot state, Service? service, ServiceTask task) =>
         service?.FileSpec.FindMainPort() is not null
         && state.HasNetworkSidecar(service)
-        && (Orchestration.Schedule.PlacementGroup.Find(state, service) is not { } group || !Orchestration.Schedule.GroupPlacementRules.IsApart(state, group, service, task));
+        && (
+            Orchestration.Schedule.PlacementGroup.Find(state, service) is not { } group
+            || !Orchestration.Schedule.GroupPlacementRules.IsApart(state, group, service, task)
+        );
 
     private static bool IsOnlyReplica(Service? service) =>
         service

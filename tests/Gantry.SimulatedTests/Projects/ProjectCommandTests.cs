@@ -116,6 +116,11 @@ public sealed class ProjectCommandTests
 
     [Theory]
     [InlineData("describe web", "gantry explain")]
+    [InlineData("compose up -d", "Leave out this word")]
+    [InlineData("rollout restart web", "gantry restart SERVICE")]
+    [InlineData("down web", "gantry stop SERVICE")]
+    [InlineData("config", "gantry stack config")]
+    [InlineData("env unset A", "gantry env rm")]
     [InlineData("rollout undo", "gantry rollback")]
     [InlineData("up --scale web=2", "gantry scale")]
     [InlineData("cron history shop_tick", "gantry job history")]

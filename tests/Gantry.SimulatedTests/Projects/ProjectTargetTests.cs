@@ -52,6 +52,7 @@ public sealed class ProjectTargetTests
         await cluster.RunAsync("context use staging");
 
         cluster.Client["GANTRY_HOST"] = "";
+        Assert.Equal(ExitCode.Usage, (await cluster.Client.RunAsync("stop")).ExitCode);
         cluster.Client.IsTerminal = true;
         cluster.Client.Input = "n\n";
         var declined = await cluster.Client.RunAsync("stop");

@@ -1,5 +1,6 @@
 using Gantry.Cli.Output;
 using Gantry.SimulatedTests.Simulation;
+using Gantry.Testing;
 
 namespace Gantry.SimulatedTests.Projects;
 
@@ -108,6 +109,29 @@ public sealed class StoredSecretTests
         var refused = await cluster.RunAsync(command, ExitCode.Usage);
 
         Assert.DoesNotContain("hunter2", refused.Out + refused.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_restored_stack_gets_its_generated_secret_and_its_unnamed_volume_back()
+    {
+        await Restic.SkipIfMissingAsync();
+        await using var cluster = await TestCluster.StartAsync();
+        cluster.WriteFile(
+            "compose.yaml",
+            Compose(Generated).Replace("image:", "volumes: [/data], image:", StringComparison.Ordinal)
+        );
+        await cluster.RunAsync("up");
+        var value = Read(cluster);
+        var volume = Path.GetFileName(Directory.GetDirectories(cluster["one"].Engine.VolumesFolder!).Single());
+        File.WriteAllText(cluster["one"].GetVolumePath(volume, "row"), "saved");
+        var backup = (await cluster.RunAsync("backup run shop_web")).Out.Trim();
+
+        await cluster.RunAsync("down -v --yes");
+        await cluster.RunAsync($"backup restore {backup} --yes");
+        await cluster.RunAsync("up");
+
+        Assert.Equal(value, Read(cluster));
+        Assert.Equal("saved", File.ReadAllText(cluster["one"].GetVolumePath(volume, "row")));
     }
 
     private static async Task<TestCluster> StartAsync(string secret)

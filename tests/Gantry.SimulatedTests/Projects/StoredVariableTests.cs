@@ -69,7 +69,10 @@ public sealed class StoredVariableTests
     [InlineData("environment: {A: '${A:-development}', B: $B}")]
     public async Task A_checkout_without_the_env_file_does_not_wipe_its_variables(string use)
     {
-        await using var cluster = await StartAsync($"{{name: shop, services: {{web: {{image: 'sim:runs', {use} }} }} }}", "A=1\nB=2\n");
+        await using var cluster = await StartAsync(
+            $"{{name: shop, services: {{web: {{image: 'sim:runs', {use} }} }} }}",
+            "A=1\nB=2\n"
+        );
         await cluster.RunAsync("env set OTHER=1");
         cluster.WriteFile("saved.env", "A=1\nB=2\n");
         cluster.WriteFile(".env", "");

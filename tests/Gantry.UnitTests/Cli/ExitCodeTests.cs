@@ -62,7 +62,7 @@ public sealed partial class ExitCodeTests
         Assert.Equal(
             (
                 11,
-                $"error: No server is listening at unix://{home.Path}/x.sock.\nhint: Start a server with gantry server, or select another one with --host or --context.\n"
+                $"error: No server is listening at unix://{home.Path}/x.sock.\nhint: Use gantry cluster init root@HOST to set up a server, gantry login or the whole GANTRY_TOKEN to reach one, or gantry server to start one here.\n"
             ),
             (result.ExitCode, result.Error)
         );

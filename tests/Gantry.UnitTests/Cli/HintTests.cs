@@ -81,12 +81,12 @@ public sealed class HintTests
             (
                 1,
                 "unhealthy: No server is listening at unix:///nowhere/x.sock.\n",
-                "hint: Start a server with gantry server, or select another one with --host or --context.\n"
+                "hint: Use gantry cluster init root@HOST to set up a server, gantry login or the whole GANTRY_TOKEN to reach one, or gantry server to start one here.\n"
             ),
             (text.ExitCode, text.Out, text.Error)
         );
         Assert.Equal((1, ""), (json.ExitCode, json.Error));
-        Assert.Contains("\"fix\": \"Start a server with gantry server", json.Out);
+        Assert.Contains("\"fix\": \"Use gantry cluster init", json.Out);
     }
 
     private static Task WriteAsync(ScriptedServer server, string name, string text) =>

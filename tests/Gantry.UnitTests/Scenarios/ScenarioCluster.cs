@@ -498,7 +498,9 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             return;
         }
 
-        throw new InvalidOperationException($"The cluster does not come to rest: two rules undo each other.\n{FormatTasks()}");
+        throw new InvalidOperationException(
+            $"The cluster does not come to rest: two rules undo each other.\n{FormatTasks()}"
+        );
     }
 
     private async Task RunNodeStepAsync(string verb, string[] words, CancellationToken ct)

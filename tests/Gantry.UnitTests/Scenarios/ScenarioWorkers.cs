@@ -184,7 +184,10 @@ internal sealed class ScenarioWorkers(
 
     private ObservedTaskStatus? CheckHealth(ServiceTask task) =>
         task.Observed.Health == TaskHealth.Starting && GetUptime(task) >= WarmUpTime
-            ? Now(task, TaskState.Running, "Running.") with { Health = TaskHealth.Healthy }
+            ? Now(task, TaskState.Running, "Running.") with
+            {
+                Health = TaskHealth.Healthy,
+            }
             : null;
 
     private ObservedTaskStatus CreateRunningStatus(ServiceTask task) =>

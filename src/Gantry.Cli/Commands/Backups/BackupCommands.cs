@@ -278,7 +278,10 @@ internal static class BackupCommands
                 ["name"] = new(file => [file.Name]),
                 ["volume"] = new(file => [.. GetVolumes(file)]),
             }
-        );
+        )
+        {
+            OptionalColumns = ["ADDED", "MOMENT", "LOCATION", "KEPT", "LAST RESTORED", "VOLUMES"],
+        };
 
     private static IEnumerable<string> GetVolumes(BackupFileItem file) =>
         file.Backup?.Snapshots.Select(snapshot => snapshot.Volume) ?? [];

@@ -150,15 +150,16 @@ internal sealed class ProjectLocator(CommandContext context, bool isChange)
     )
     {
         var current = context.Target.GetDisplayName();
-        var question =
-            $"This project was deployed to {remembered.Cluster}, but the current cluster is {current}. Continue on {current}?";
-        var asks = Asks && context.IsInteractive && !context.IsDryRun && !context.Get(context.Common.Yes);
-        if (asks && !await context.Printer.ConfirmAsync(question, ct))
-            throw new CliException(
-                ExitCode.Error,
-                "Cancelled. Nothing was changed.",
-                $"To use {remembered.Cluster}, add: {remembered.FormatOptions()}"
+        var conflict = $"This project was deployed to {remembered.Cluster}, but the current cluster is {current}.";
+        var hint = $"To use {remembered.Cluster}, add: {remembered.FormatOptions()}";
+        var asks = Asks && !context.IsDryRun && !context.Get(context.Common.Yes);
+        if (asks && !context.IsInteractive)
+            throw CliException.CreateUsageError(
+                conflict,
+                $"{hint}. To use {current}, name it with --context or --host."
             );
+        if (asks && !await context.Printer.ConfirmAsync($"{conflict} Continue on {current}?", ct))
+            throw new CliException(ExitCode.Error, "Cancelled. Nothing was changed.", hint);
         return new ProjectTarget(context, stack, project);
     }
 

@@ -33,7 +33,7 @@ internal sealed class BuildPlanner(
             );
         if (unknown != "")
             notes.Add(
-                $"Keeping the image of {unknown}, whose sources were not recorded. Later changes are built; to build now, add --build."
+                $"Keeping the image of {unknown}, whose sources were not recorded. If you have edited them since its deploy, add --build. Later edits are built."
             );
         return notes;
     }

@@ -33,10 +33,17 @@ internal sealed class StatusCommand(CommandContext context)
                     : await new ProjectLocator(context, isChange: false).FindAsync(context.Get(stack), ct);
                 context = target?.Context ?? context;
                 var request = StackApi.GetStatus.WithQuery("stack", target?.Stack);
-                var report =
-                    target is { Project: not null } && context.Get(stack) is null
-                        ? await context.Api.FindAsync(request, ct) ?? throw target.CreateNotDeployedError()
-                        : await context.Api.CallAsync(request, ct);
+                var report = await context.Api.FindAsync(request, ct);
+                var isImplied = target is { Project: not null } && context.Get(stack) is null;
+                if (
+                    report is null
+                    && isImplied
+                    && await context.Api.FindAsync(StackApi.Get.Bind(target!.Stack), ct) is null
+                )
+                    throw target.CreateNotDeployedError();
+
+                // The second call fails with the server's own reason.
+                report ??= await context.Api.CallAsync(request, ct);
                 var view = new StatusCommand(context);
                 context.PrintDocument(
                     format,

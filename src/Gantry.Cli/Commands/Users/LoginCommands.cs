@@ -16,7 +16,7 @@ internal static class LoginCommands
     {
         var address = new Argument<string?>("ADDRESS")
         {
-            Description = "Server address: https://HOST[:PORT] (default: the server of the current context)",
+            Description = "Server address: HOST[:PORT] (default: the server of the current context)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var user = new Option<string?>("--username", "-u") { Description = "Username", HelpName = "NAME" };
@@ -42,7 +42,11 @@ internal static class LoginCommands
                     throw CliException.CreateUsageError("--sso cannot be used with --username or --password-stdin.");
                 var file = CliContextFile.FromEnvironment(commandContext.Environment.Variable);
                 var target = commandContext.Get(address) is { } text
-                    ? ApiClientConfigurationResolver.Resolve(text, context: null, commandContext.Environment.Variable)
+                    ? ApiClientConfigurationResolver.Resolve(
+                        text.Contains("://") ? text : $"https://{text}",
+                        context: null,
+                        commandContext.Environment.Variable
+                    )
                     : commandContext.Target;
                 if (target.Addresses[0] is not ApiAddress.Https server)
                     throw CliException.CreateUsageError(

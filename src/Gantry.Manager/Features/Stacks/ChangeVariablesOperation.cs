@@ -48,7 +48,11 @@ internal sealed partial class ChangeVariablesOperation(
         var request = new DeployRequest(bundle, Message: $"Change of {FormatNames(change)}") { KeepsFiles = true };
         var extension = CreateExtension(edit);
         if (!state.FindStack(name)!.IsStopped)
-            return WithFallbackNote(await deploy.RunAsync(name, request, condition, call, extension, ct), change, bundle);
+            return WithFallbackNote(
+                await deploy.RunAsync(name, request, condition, call, extension, ct),
+                change,
+                bundle
+            );
 
         // The caller must be allowed to deploy the result, although a later deploy does that.
         var check = await deploy.RunAsync(name, request, condition, call with { IsDryRun = true }, extension, ct);
@@ -62,12 +66,21 @@ internal sealed partial class ChangeVariablesOperation(
             );
     }
 
-    private static StackChangeReport WithFallbackNote(StackChangeReport report, ChangeVariablesRequest change, Bundle bundle)
+    private static StackChangeReport WithFallbackNote(
+        StackChangeReport report,
+        ChangeVariablesRequest change,
+        Bundle bundle
+    )
     {
-        var local = LocalVariableRules.ListSupplied(bundle).Intersect(change.Remove ?? []).Order(StringComparer.Ordinal).ToList();
+        var local = LocalVariableRules
+            .ListSupplied(bundle)
+            .Intersect(change.Remove ?? [])
+            .Order(StringComparer.Ordinal)
+            .ToList();
         if (local.Count == 0 || report.Outcome.IsRefusal)
             return report;
-        var note = $"Without a stored value, {string.Join(", ", local)} will have that from the .env of the last deploy.";
+        var note =
+            $"Without a stored value, {string.Join(", ", local)} will have that from the .env of the last deploy.";
         return report with { Outcome = report.Outcome.WithWarnings([new("local_variable", [note])]) };
     }
 

@@ -63,6 +63,8 @@ internal static class UploadedImageSelector
         (spec.Build is not null || previousSpec?.Build is null)
         && (
             request.ResolveImage != ImageTagResolutionMode.Always
+            || request.BuildInputs.ContainsKey(spec.Name)
+            || spec.Build is { IsOnlySource: true }
             || !(
                 IsInRegistry(spec, request)
                 || (

@@ -220,7 +220,9 @@ internal sealed class RouteAccessCheck(
     }
 
     private static ApiProblemException CreateNotFoundError(HttpContext http, Caller caller) =>
-        ApiProblemFactory.CreateNotFound($"'{http.Request.Path}' not found, or {caller.Name} has no access to it.");
+        ApiProblemFactory.CreateNotFound(
+            $"'{http.Request.Path}' not found, or {caller.Name} has no access to it. Check the name of the stack; in a project, set it with -p."
+        );
 
     private static ApiProblemException CreateForbiddenError(Caller caller, RouteMetadata metadata) =>
         ApiProblemFactory.CreateForbidden(

@@ -25,7 +25,13 @@ internal static class ClusterConvergenceSimulator
     private const int OperationsPerSlot = 4;
 
     /// <param name="failing">Services whose tasks do not go into service.</param>
-    public static Snapshot Simulate(Transaction changed, CommitSizeLimits limits, DateTimeOffset now, IdGenerator ids, IReadOnlySet<ServiceId>? failing = null)
+    public static Snapshot Simulate(
+        Transaction changed,
+        CommitSizeLimits limits,
+        DateTimeOffset now,
+        IdGenerator ids,
+        IReadOnlySet<ServiceId>? failing = null
+    )
     {
         var state = changed.State;
         var scope = ReconcileScope.FromChanges(GetChanges(changed));
@@ -54,7 +60,8 @@ internal static class ClusterConvergenceSimulator
 
         return state;
 
-        bool IsFailing(ServiceTask task) => task.Desired == DesiredTaskState.Running && failing?.Contains(task.ServiceId) == true;
+        bool IsFailing(ServiceTask task) =>
+            task.Desired == DesiredTaskState.Running && failing?.Contains(task.ServiceId) == true;
     }
 
     private static int GetGroupSize(int slots) =>

@@ -19,15 +19,27 @@ internal sealed record DrainOutcome(IReadOnlyList<UnreplacedTask> Unreplaced)
     /// <param name="isForced">See <see cref="Node.IsDrainForced"/>.</param>
     public static DrainOutcome Simulate(Snapshot before, Node node, bool isForced, DateTimeOffset now)
     {
-        var serving = before.GetTasksOnNode(node.Id).Where(task => task is { IsInService: true, Slot: > 0, Run: null }).ToList();
+        var serving = before
+            .GetTasksOnNode(node.Id)
+            .Where(task => task is { IsInService: true, Slot: > 0, Run: null })
+            .ToList();
         if (serving.Count == 0)
             return new DrainOutcome([]);
 
         var limits = new CommitSizeLimits(int.MaxValue, Bytes: null);
         var tx = new Transaction(before, limits, static () => { });
         tx.Put(node with { Availability = NodeAvailability.Drain, IsDrainForced = isForced });
-        var failing = before.Services.Where(service => IsDown(before, service)).Select(service => service.Id).ToHashSet();
-        var after = ClusterConvergenceSimulator.Simulate(tx, limits, now, IdGenerator.CreateSeeded(int.MaxValue), failing);
+        var failing = before
+            .Services.Where(service => IsDown(before, service))
+            .Select(service => service.Id)
+            .ToHashSet();
+        var after = ClusterConvergenceSimulator.Simulate(
+            tx,
+            limits,
+            now,
+            IdGenerator.CreateSeeded(int.MaxValue),
+            failing
+        );
         var unreplaced = serving.Select(task => FindUnreplaced(after, task)).OfType<UnreplacedTask>();
         return new DrainOutcome([.. unreplaced.OrderBy(task => task.Task.Name, StringComparer.Ordinal)]);
     }

@@ -109,7 +109,8 @@ internal sealed record ReconcileScope(
         && ReferenceEquals(before.ForeignRanges, after.ForeignRanges)
         && ReferenceEquals(before.Labels, after.Labels)
         && HasSameVolumes(before, after)
-        && (before.Name, before.Availability, before.IsDrainForced) == (after.Name, after.Availability, after.IsDrainForced)
+        && (before.Name, before.Availability, before.IsDrainForced)
+            == (after.Name, after.Availability, after.IsDrainForced)
         && (before.State, before.Mesh, before.MeshProblem, before.RulesProblem, before.SilentPeers)
             == (after.State, after.Mesh, after.MeshProblem, after.RulesProblem, after.SilentPeers);
 

@@ -26,8 +26,11 @@ internal sealed record SlotReplacement(Snapshot State, Service Service, bool Can
     {
         if (!next.IsInService || !next.Observed.IsPortClosed)
             return false;
-        if (state.Find(next.ServiceId) is { Rollout: { ServedPort: { } port } rollout } service
-            && rollout.ToRevision == next.Revision && port == service.FileSpec.FindMainPort())
+        if (
+            state.Find(next.ServiceId) is { Rollout: { ServedPort: { } port } rollout } service
+            && rollout.ToRevision == next.Revision
+            && port == service.FileSpec.FindMainPort()
+        )
             return true;
         return state
             .GetTasks(next.ServiceId)

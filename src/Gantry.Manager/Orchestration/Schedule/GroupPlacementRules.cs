@@ -35,9 +35,17 @@ internal static class GroupPlacementRules
         && FindRefusals(state, group, service, task.Slot).ContainsKey(node);
 
     /// <summary>Whether the task is apart from its group, and could run on a node with it.</summary>
-    public static bool CanRejoin(Snapshot state, PlacementGroup group, Service service, ServiceTask task, DateTimeOffset now)
+    public static bool CanRejoin(
+        Snapshot state,
+        PlacementGroup group,
+        Service service,
+        ServiceTask task,
+        DateTimeOffset now
+    )
     {
-        if (!IsApart(state, group, service, task) || PendingTaskScheduler.RankNodes(state, task, now) is not { } ranking)
+        if (
+            !IsApart(state, group, service, task) || PendingTaskScheduler.RankNodes(state, task, now) is not { } ranking
+        )
             return false;
         var refused = ranking.Refusals.Select(refusal => refusal.NodeId).ToHashSet();
         var ruledOut = FindRefusals(state, group, service, task.Slot);
@@ -102,9 +110,17 @@ internal static class GroupPlacementRules
         return refusals;
     }
 
-    private static Dictionary<NodeId, (string Reason, string Change)> FindNodesWithoutLeader(Snapshot state, Service leader)
+    private static Dictionary<NodeId, (string Reason, string Change)> FindNodesWithoutLeader(
+        Snapshot state,
+        Service leader
+    )
     {
-        var used = state.GetTasks(leader.Id).Where(task => task.IsLive).Select(task => task.NodeId).OfType<NodeId>().ToHashSet();
+        var used = state
+            .GetTasks(leader.Id)
+            .Where(task => task.IsLive)
+            .Select(task => task.NodeId)
+            .OfType<NodeId>()
+            .ToHashSet();
         if (used.Count == 0)
             return [];
         var refusal = ($"it shares a tmpfs volume with {leader.FullName}, which does not run there", Advice);
@@ -137,6 +153,9 @@ internal static class GroupPlacementRules
     {
         var requirements = new LoadIndependentNodeRequirements(member.Spec.Placement);
         foreach (var node in state.Nodes.Where(node => !requirements.MeetsConstraints(node)))
-            refusals.TryAdd(node.Id, ($"it must run beside {member.FullName}, whose constraints rule this node out", Advice));
+            refusals.TryAdd(
+                node.Id,
+                ($"it must run beside {member.FullName}, whose constraints rule this node out", Advice)
+            );
     }
 }

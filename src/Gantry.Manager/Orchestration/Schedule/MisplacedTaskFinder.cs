@@ -43,7 +43,9 @@ internal static class MisplacedTaskFinder
         }
 
         if (group is not null)
-            misplaced.UnionWith(placed.Where(t => GroupPlacementRules.CanRejoin(state, group, service, t, now)).Select(t => t.Id));
+            misplaced.UnionWith(
+                placed.Where(t => GroupPlacementRules.CanRejoin(state, group, service, t, now)).Select(t => t.Id)
+            );
 
         // Affinities hold when a task is placed: it does not follow a neighbour that moves later, only a changed file.
         if (service.AffinityChangedAt is { } changed)

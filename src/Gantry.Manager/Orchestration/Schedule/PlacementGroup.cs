@@ -43,7 +43,11 @@ internal sealed record PlacementGroup(IReadOnlyList<ServiceSpec> Members)
                     other.Container.SidecarOf == member.Name
                     || member.Container.SidecarOf == other.Name
                     || (sockets.Count > 0 && GetSharedTmpfs(other, isTmpfs).Exists(sockets.Contains));
-                if (isLinked && other.Mode == ServiceMode.Replicated && !members.Exists(known => known.Name == other.Name))
+                if (
+                    isLinked
+                    && other.Mode == ServiceMode.Replicated
+                    && !members.Exists(known => known.Name == other.Name)
+                )
                     members.Add(other);
             }
         }
@@ -68,7 +72,8 @@ internal sealed record PlacementGroup(IReadOnlyList<ServiceSpec> Members)
         if (service.Container.Mounts.Count == 0 || service.Replicas == 0)
             return [];
         var placement = service.Placement;
-        var hasOwnRules = placement.AntiAffinities.Count > 0 || placement.Affinities.Any(affinity => affinity.Weight is null);
+        var hasOwnRules =
+            placement.AntiAffinities.Count > 0 || placement.Affinities.Any(affinity => affinity.Weight is null);
         if (hasOwnRules || service.Restart.Condition != RestartCondition.Any)
             return [];
         return [.. service.Container.GetVolumeNames().Where(isTmpfs)];

@@ -13,7 +13,14 @@ internal sealed record Workload(Traits Traits)
         [Traits.None, Traits.LateListener],
         [Traits.None, Traits.None, Traits.None, Traits.Volume],
         [Traits.None, Traits.Dependency],
-        [Traits.None, Traits.None, Traits.Sidecar, Traits.ListeningSidecar, Traits.SidecarWithVolume, Traits.SharedTmpfs],
+        [
+            Traits.None,
+            Traits.None,
+            Traits.Sidecar,
+            Traits.ListeningSidecar,
+            Traits.SidecarWithVolume,
+            Traits.SharedTmpfs,
+        ],
     ];
 
     public int Replicas => Has(Traits.Replicated) ? 3 : 1;

@@ -10,7 +10,12 @@ namespace Gantry.UnitTests.Scenarios.Workloads;
 /// Replaces the tasks of a workload on three nodes, and checks two rules: the service <b>serves throughout, if it can</b>, and
 /// the change <b>ends</b>. What it can do follows from its traits, and not from the product's rules.
 /// </summary>
-internal sealed class WorkloadRun(ScenarioCluster cluster, Workload workload, Trigger trigger, Circumstance circumstance)
+internal sealed class WorkloadRun(
+    ScenarioCluster cluster,
+    Workload workload,
+    Trigger trigger,
+    Circumstance circumstance
+)
 {
     private const int FaultSeconds = 90;
     private const int MaxSecondsToEnd = 900;
@@ -26,7 +31,9 @@ internal sealed class WorkloadRun(ScenarioCluster cluster, Workload workload, Tr
 
     private string NodeName => cluster.State.Find(_node)!.Name;
 
-    private bool IsRelease => trigger is Trigger.Deploy or Trigger.FailedDeploy or Trigger.Rollback or Trigger.Restart || circumstance == Circumstance.Deploying;
+    private bool IsRelease =>
+        trigger is Trigger.Deploy or Trigger.FailedDeploy or Trigger.Rollback or Trigger.Restart
+        || circumstance == Circumstance.Deploying;
 
     private bool IsDependencyDown => circumstance == Circumstance.DependencyDown && workload.Has(Traits.Dependency);
 
@@ -42,7 +49,10 @@ internal sealed class WorkloadRun(ScenarioCluster cluster, Workload workload, Tr
     {
         await SetUpAsync();
         await CreateCircumstanceAsync();
-        _node = ListTasks(cluster.State, "web").Where(task => task.NodeId is not null).MinBy(task => (task.Slot, task.CreatedAt))!.NodeId!.Value;
+        _node = ListTasks(cluster.State, "web")
+            .Where(task => task.NodeId is not null)
+            .MinBy(task => (task.Slot, task.CreatedAt))!
+            .NodeId!.Value;
 
         // A lost node takes its tasks down, so only the end is checked.
         if (trigger != Trigger.NodeLoss)
@@ -121,7 +131,10 @@ internal sealed class WorkloadRun(ScenarioCluster cluster, Workload workload, Tr
         }
         catch (ApiProblemException ex)
         {
-            Check(trigger == Trigger.Drain && (HasData || IsDependencyDown), $"A harmless change was refused: {ex.Message}");
+            Check(
+                trigger == Trigger.Drain && (HasData || IsDependencyDown),
+                $"A harmless change was refused: {ex.Message}"
+            );
             _isRefused = true;
         }
     }

@@ -2,9 +2,12 @@ using Gantry.Manager.Features.Backups.Repositories;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.State;
+using Gantry.Model.Backups;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
+using Gantry.Model.Nodes;
+using Gantry.Model.Volumes;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Backups.Restores;

@@ -105,14 +105,20 @@ internal static class DrainBlockerFinder
 
         // The list changes only with the state, so it leaves out the waits of a few seconds.
         var replacement = new SlotReplacement(state, service, CanStart: waitReason is null, DateTimeOffset.MaxValue);
-        var obstacle = replacement.Decide(new SlotTasks(task.Slot, Node: null, [task, successor]), task, successor) switch
+        var obstacle = replacement.Decide(
+            new SlotTasks(task.Slot, Node: null, [task, successor]),
+            task,
+            successor
+        ) switch
         {
             ReplacementStep.Wait wait => wait.Why,
             ReplacementStep.GiveUp giveUp => giveUp.Why,
             _ => (ReplacementObstacle?)null,
         };
         var there = successor.NodeId is { } id ? state.Find(id)?.Name : null;
-        var progress = SlotReplacement.StartsFirst(state, service, task, successor) ? "is receiving traffic" : "is ready";
+        var progress = SlotReplacement.StartsFirst(state, service, task, successor)
+            ? "is receiving traffic"
+            : "is ready";
         var text = obstacle switch
         {
             null => $"{progress}.{DescribeDisruptionWait(state, service)}",

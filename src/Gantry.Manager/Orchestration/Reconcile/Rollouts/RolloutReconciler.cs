@@ -123,7 +123,9 @@ internal static class RolloutReconciler
     {
         if (service.FileSpec.FindMainPort() is not { } port)
             return null;
-        var isServed = slots.SelectMany(slot => slot.Tasks).Any(task => task.IsInService && task.Observed.Ports?.IsListening(port) == true);
+        var isServed = slots
+            .SelectMany(slot => slot.Tasks)
+            .Any(task => task.IsInService && task.Observed.Ports?.IsListening(port) == true);
         return isServed || service.Rollout?.ServedPort == port ? port : null;
     }
 

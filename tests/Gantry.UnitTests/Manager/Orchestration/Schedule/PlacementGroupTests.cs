@@ -24,14 +24,15 @@ public sealed class PlacementGroupTests
     [InlineData("other", "")]
     [InlineData("job", "")]
     [InlineData("apart", "")]
-    public void Services_that_share_a_tmpfs_volume_or_a_network_follow_the_one_with_data(string service, string expected)
+    public void Services_that_share_a_tmpfs_volume_or_a_network_follow_the_one_with_data(
+        string service,
+        string expected
+    )
     {
         var stack = ComposeText.Read(Shop).AssertAccepted();
 
-        var group = PlacementGroup.Find(
-            stack.Services.Single(spec => spec.Name == service),
-            stack.Services,
-            name => stack.Volumes.Any(volume => volume.Name == name && !volume.IsPersistent)
+        var group = PlacementGroup.Find(stack.Services.Single(spec => spec.Name == service), stack.Services, name =>
+            stack.Volumes.Any(volume => volume.Name == name && !volume.IsPersistent)
         );
 
         Assert.Equal(expected, string.Join(' ', group?.Members.Select(member => member.Name) ?? []));
