@@ -19,7 +19,7 @@ public sealed class PageActionTests
           web:
             image: busybox:1.36
             init: true
-            command: [sh, -ec, "while :; do echo 'GET /products 200'; echo 'WARN slow query'; sleep 1; done"]
+            command: [sh, -ec, "httpd -p 8080; while :; do echo 'GET /products 200'; echo 'WARN slow query'; sleep 1; done"]
             deploy: {update_config: {monitor: 1s, failure_action: pause}}
             x-gantry: {ingress: {host: shop.example.com, port: 8080}}
           db:

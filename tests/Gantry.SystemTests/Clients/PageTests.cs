@@ -12,7 +12,7 @@ public sealed class PageTests
           web:
             image: busybox:1.36
             init: true
-            command: [sh, -ec, "while :; do echo 'GET /products 200'; echo 'WARN slow query'; sleep 1; done"]
+            command: [sh, -ec, "httpd -p 8080; while :; do echo 'GET /products 200'; echo 'WARN slow query'; sleep 1; done"]
             ports: ["8080:8080"]
             deploy: {replicas: 3, update_config: {monitor: 2s}}
             x-gantry: {ingress: {host: shop.example.com, port: 8080}}

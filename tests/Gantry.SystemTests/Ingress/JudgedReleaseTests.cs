@@ -47,7 +47,7 @@ public sealed class JudgedReleaseTests(SharedServer shared) : IClassFixture<Shar
 
         var failed = await DeployAsync("sleep 1d", release: "progress_deadline: 8s");
 
-        Assert.Contains("does not listen on its routed or published port", failed.Errors, StringComparison.Ordinal);
+        Assert.Contains("does not listen on port", failed.Errors, StringComparison.Ordinal);
         Assert.Equal([HttpStatusCode.OK], _statuses.Distinct());
     }
 
