@@ -10,8 +10,7 @@ using Gantry.Model.Tasks;
 namespace Gantry.Manager.Orchestration.Schedule;
 
 /// <summary>
-/// Keeps the members of a <see cref="PlacementGroup"/> on one node. A task that fits on no such node runs elsewhere, and moves
-/// as soon as it can. Pure.
+/// Keeps the members of a <see cref="PlacementGroup"/> on one node. Pure.
 /// </summary>
 internal static class GroupPlacementRules
 {
@@ -27,6 +26,13 @@ internal static class GroupPlacementRules
             return request;
         return request.TieToData(state.Nodes.Where(node => refusals.ContainsKey(node.Id)), node => refusals[node.Id]);
     }
+
+    /// <summary>
+    /// Whether a task that fits on no node of its group runs elsewhere, until it can rejoin. It never leaves the data of a member.
+    /// </summary>
+    public static bool MayRunApart(Snapshot state, Service service, int slot) =>
+        PlacementGroup.Find(state, service) is not { } group
+        || !ListTiedMembers(state, group, service, slot).Any(member => FindData(state, member, slot) is not null);
 
     /// <summary>Whether the task is on a ready node that its group rules out.</summary>
     public static bool IsApart(Snapshot state, PlacementGroup group, Service service, ServiceTask task) =>
@@ -94,20 +100,33 @@ internal static class GroupPlacementRules
     {
         if (group.IsFollower(service))
             return FindNodesWithoutLeader(state, state.FindService(service.Stack, group.Leader.Name)!);
-        if (service.Name != group.Leader.Name)
-            return [];
 
         Dictionary<NodeId, (string Reason, string Change)> refusals = [];
-        foreach (var spec in group.Members.Skip(1))
+        foreach (var member in ListTiedMembers(state, group, service, slot))
         {
-            var member = state.FindService(service.Stack, spec.Name)!;
-            if (slot > member.Spec.Replicas)
-                continue;
-            AddDataRefusals(refusals, state, member, slot);
-            AddConstraintRefusals(refusals, state, member);
+            if (FindData(state, member, slot) is var (volume, home))
+            {
+                foreach (var node in state.Nodes.Where(node => node.Id != home.Id))
+                    refusals.TryAdd(node.Id, VolumeFilter.DescribeRejection(volume, [home], node));
+            }
+
+            var requirements = new LoadIndependentNodeRequirements(member.Spec.Placement);
+            foreach (var node in state.Nodes.Where(node => !requirements.MeetsConstraints(node)))
+                refusals.TryAdd(node.Id, ($"it must run beside {member.FullName}, whose constraints rule this node out", Advice));
         }
 
         return refusals;
+    }
+
+    /// <summary>Returns the members whose ties apply to a slot of this service. Only the leader has any.</summary>
+    private static IEnumerable<Service> ListTiedMembers(Snapshot state, PlacementGroup group, Service service, int slot)
+    {
+        if (service.Name != group.Leader.Name)
+            return [];
+        return group
+            .Members.Skip(1)
+            .Select(spec => state.FindService(service.Stack, spec.Name)!)
+            .Where(member => slot <= member.Spec.Replicas);
     }
 
     private static Dictionary<NodeId, (string Reason, string Change)> FindNodesWithoutLeader(
@@ -128,34 +147,14 @@ internal static class GroupPlacementRules
     }
 
     // While the node of the data takes no tasks, the others run elsewhere without this member.
-    private static void AddDataRefusals(
-        Dictionary<NodeId, (string Reason, string Change)> refusals,
-        Snapshot state,
-        Service member,
-        int slot
-    )
+    private static (string Volume, Node Home)? FindData(Snapshot state, Service member, int slot)
     {
         foreach (var use in state.GetUses(member, member.Spec.Container, slot, node: null))
         {
-            if (use.FindHome(node: null) is not { } place || state.Find(place.Node) is not { TakesTasks: true } home)
-                continue;
-            foreach (var node in state.Nodes.Where(node => node.Id != home.Id))
-                refusals.TryAdd(node.Id, VolumeFilter.DescribeRejection(use.Volume.Name, [home], node));
-            return;
+            if (use.FindHome(node: null) is { } home && state.Find(home.Node) is { TakesTasks: true } node)
+                return (use.Volume.Name, node);
         }
-    }
 
-    private static void AddConstraintRefusals(
-        Dictionary<NodeId, (string Reason, string Change)> refusals,
-        Snapshot state,
-        Service member
-    )
-    {
-        var requirements = new LoadIndependentNodeRequirements(member.Spec.Placement);
-        foreach (var node in state.Nodes.Where(node => !requirements.MeetsConstraints(node)))
-            refusals.TryAdd(
-                node.Id,
-                ($"it must run beside {member.FullName}, whose constraints rule this node out", Advice)
-            );
+        return null;
     }
 }

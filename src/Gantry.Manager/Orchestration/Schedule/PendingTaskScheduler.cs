@@ -79,9 +79,10 @@ internal sealed class PendingTaskScheduler
             new AffinityIndex(state, now),
             now
         );
-        return new TaskPlacer(SchedulerNodeBuilder.Build(state))
-            .Place(VolumePlacementRules.Apply(request, state, service, revision.Container, task.Slot))
-            .Decisions[0];
+        request = VolumePlacementRules.Apply(request, state, service, revision.Container, task.Slot);
+        if (!GroupPlacementRules.MayRunApart(state, service, task.Slot))
+            request = GroupPlacementRules.Apply(request, state, service, task.Slot);
+        return new TaskPlacer(SchedulerNodeBuilder.Build(state)).Place(request).Decisions[0];
     }
 
     /// <summary>Rates every node for a task that is already assigned, as if it were placed again.</summary>
@@ -332,8 +333,8 @@ internal sealed class PendingTaskScheduler
         var tied = GroupPlacementRules.Apply(request, state, service, waiting[0].Slot);
         var result = _placer.Place(tied);
 
-        // A task may be of use without the rest of its group, so one that does not fit there runs elsewhere.
-        if (!ReferenceEquals(tied, request) && result.Decisions is [PlacementDecision.Unschedulable])
+        var missesGroup = !ReferenceEquals(tied, request) && result.Decisions is [PlacementDecision.Unschedulable];
+        if (missesGroup && GroupPlacementRules.MayRunApart(state, service, waiting[0].Slot))
             result = _placer.Place(request);
         for (var i = 0; i < waiting.Count; i++)
             Record(waiting[i], result.Decisions[i]);
