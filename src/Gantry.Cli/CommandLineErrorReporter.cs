@@ -32,36 +32,15 @@ internal static class CommandLineErrorReporter
     public static CliException ToException(ParseResult parseResult)
     {
         var command = parseResult.CommandResult.Command;
-        var path = parseResult.CommandResult.Command.GetFullName();
-        var invalid = parseResult.UnmatchedTokens.Count > 0 ? RemoveOptionValue(parseResult.UnmatchedTokens[0]) : null;
+        var path = command.GetFullName();
+        if (parseResult.UnmatchedTokens.Count > 0)
+            return DescribeUnmatched(parseResult, RemoveOptionValue(parseResult.UnmatchedTokens[0]));
 
-        // The parser skips an unknown first word, as in 'gantry compose up'.
-        if (
-            invalid is not null
-            && invalid == parseResult.Tokens[0].Value
-            && HabitHints.Find(parseResult.RootCommandResult.Command, invalid) is { } habit
-        )
-            return CliException.CreateUsageError($"Unknown command or argument '{invalid}' for 'gantry'.", habit);
-        if (invalid is not null && FindHint(command, invalid) is { } hint)
-            return CliException.CreateUsageError($"Unknown command or argument '{invalid}' for '{path}'.", hint);
-
-        if (
-            invalid?.Contains('=') == true
-            && command.Options.Any(o => o.Name == "--follow")
-            && command.Options.Any(o => o.Name == "--filter")
-        )
-            return CliException.CreateUsageError(
-                $"Unknown argument '{invalid}' for '{path}'.",
-                $"-f means --follow here. To filter, use --filter {invalid}."
-            );
-
-        var message =
-            command.Subcommands.Count > 0 && command.Action is null && invalid is null
-                ? $"'{path}' needs a subcommand: {string.Join(", ", command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name))}."
-            : invalid is not null ? $"Unknown argument '{invalid}' for '{path}'."
-            : parseResult.Errors[0].Message;
-        var general = invalid?.StartsWith('-') == true ? null : HabitHints.FindGeneral(command);
-        return CliException.CreateUsageError(message, general ?? $"See {path} --help.");
+        var message = parseResult.Errors[0].Message;
+        if (command.Subcommands.Count > 0 && command.Action is null)
+            message =
+                $"'{path}' needs a subcommand: {string.Join(", ", command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name))}.";
+        return CliException.CreateUsageError(message, HabitHints.FindGeneral(command) ?? $"See {path} --help.");
     }
 
     /// <summary>Detects Compose's options before a command that works on no project, where they would have no effect.</summary>
@@ -76,6 +55,24 @@ internal static class CommandLineErrorReporter
                 $"{unused.Name} cannot be used with '{command.GetFullName()}'.",
                 $"See {command.GetFullName()} --help."
             );
+    }
+
+    private static CliException DescribeUnmatched(ParseResult parseResult, string word)
+    {
+        // The parser skips an unknown first word, as in 'gantry compose up'.
+        var root = parseResult.RootCommandResult.Command;
+        var isHabit = word == parseResult.Tokens[0].Value && HabitHints.Find(root, word) is not null;
+        var command = isHabit ? root : parseResult.CommandResult.Command;
+        var path = command.GetFullName();
+        if (FindHint(command, word) is { } hint)
+            return CliException.CreateUsageError($"Unknown command or argument '{word}' for '{path}'.", hint);
+
+        var message = $"Unknown argument '{word}' for '{path}'.";
+        var options = command.Options.Select(option => option.Name).ToList();
+        if (word.Contains('=') && options.Contains("--follow") && options.Contains("--filter"))
+            return CliException.CreateUsageError(message, $"-f means --follow here. To filter, use --filter {word}.");
+        var general = word.StartsWith('-') ? null : HabitHints.FindGeneral(command);
+        return CliException.CreateUsageError(message, general ?? $"See {path} --help.");
     }
 
     // The value may be a password.

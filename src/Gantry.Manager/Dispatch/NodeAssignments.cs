@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
@@ -469,13 +470,13 @@ internal sealed record NodeAssignments(
             ? AssignedTask.FormatContainerName(host.Stack, host.Service, host.Slot, host.Id)
             : null;
 
-    private static bool HasNetworkSidecar(Snapshot state, Service? service, ServiceTask task) =>
-        service?.FileSpec.FindMainPort() is not null
-        && state.HasNetworkSidecar(service)
-        && (
-            Orchestration.Schedule.PlacementGroup.Find(state, service) is not { } group
-            || !Orchestration.Schedule.GroupPlacementRules.IsApart(state, group, service, task)
-        );
+    private static bool HasNetworkSidecar(Snapshot state, Service? service, ServiceTask task)
+    {
+        if (service?.FileSpec.FindMainPort() is null || !state.HasNetworkSidecar(service))
+            return false;
+        var group = PlacementGroup.Find(state, service);
+        return group is null || !GroupPlacementRules.IsApart(state, group, service, task);
+    }
 
     private static bool IsOnlyReplica(Service? service) =>
         service

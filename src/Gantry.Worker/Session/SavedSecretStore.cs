@@ -94,7 +94,6 @@ internal sealed class SavedSecretStore(
                 && !task.Observed.IsTerminal()
             from kind in (SecretKind[])[SecretKind.Secret, SecretKind.Config]
             from grant in task.Container.GetGrants(kind)
-            where grant.Driver is null
             select new SavedSecretKey(kind, grant.Source, grant.Version, $"{task.ServiceId}.{task.Revision}"),
             .. _ingress.Certificates.Select(c => new SavedSecretKey(
                 SecretKind.Certificate,

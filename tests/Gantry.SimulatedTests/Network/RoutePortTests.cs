@@ -66,6 +66,18 @@ public sealed class RoutePortTests
     }
 
     [Fact]
+    public async Task A_release_with_a_limit_of_errors_says_that_it_had_no_requests_to_judge()
+    {
+        await using var cluster = await StartAsync();
+        await cluster.DeployAsync("shop", Compose("old", "max_error_rate: 5%"));
+        cluster.WriteFile("compose.yaml", Compose("new", "max_error_rate: 5%"));
+
+        var deployed = await cluster.RunAsync("deploy shop");
+
+        Assert.Contains("not judged", deployed.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_rollback_waits_for_the_port_too()
     {
         await using var cluster = await StartAsync();

@@ -123,7 +123,11 @@ public sealed class StoredSecretTests
         await cluster.RunAsync("up");
         var value = Read(cluster);
         var volume = Path.GetFileName(Directory.GetDirectories(cluster["one"].Engine.VolumesFolder!).Single());
-        File.WriteAllText(cluster["one"].GetVolumePath(volume, "row"), "saved");
+        await File.WriteAllTextAsync(
+            cluster["one"].GetVolumePath(volume, "row"),
+            "saved",
+            TestContext.Current.CancellationToken
+        );
         var backup = (await cluster.RunAsync("backup run shop_web")).Out.Trim();
 
         await cluster.RunAsync("down -v --yes");
@@ -131,7 +135,13 @@ public sealed class StoredSecretTests
         await cluster.RunAsync("up");
 
         Assert.Equal(value, Read(cluster));
-        Assert.Equal("saved", File.ReadAllText(cluster["one"].GetVolumePath(volume, "row")));
+        Assert.Equal(
+            "saved",
+            await File.ReadAllTextAsync(
+                cluster["one"].GetVolumePath(volume, "row"),
+                TestContext.Current.CancellationToken
+            )
+        );
     }
 
     private static async Task<TestCluster> StartAsync(string secret)

@@ -192,6 +192,26 @@ public sealed class DependentServiceTests
     }
 
     [Fact]
+    public async Task A_group_runs_under_the_constraints_of_all_members_and_is_refused_if_they_conflict()
+    {
+        const string Stack = """
+            services:
+              app: {image: 'sim:runs', volumes: ['socket:/s'], deploy: {placement: {constraints: [node.name!=three]}}}
+              exporter: {image: 'sim:runs', network_mode: 'service:app', deploy: {placement: {constraints: [node.name!=one]}}}
+              proxy: {image: 'sim:runs', volumes: ['socket:/s']}
+            volumes: {socket: {driver_opts: {type: tmpfs, device: tmpfs}}}
+            """;
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+
+        await cluster.DeployAsync("shop", Stack);
+        cluster.WriteFile("compose.yaml", Stack.Replace("!=one", "==three", StringComparison.Ordinal));
+        var refused = await cluster.TryRunAsync("deploy shop");
+
+        Assert.Contains("no node meets the constraints of all", refused.Error, StringComparison.Ordinal);
+        Assert.Equal(["two", "two", "two"], cluster.RunningContainers().Select(container => container.Node.Name));
+    }
+
+    [Fact]
     public async Task No_container_is_created_with_a_new_volume_before_that_of_its_dependency()
     {
         await using var cluster = await TestCluster.StartAsync();

@@ -39,7 +39,9 @@ public sealed class RequestReleaseTests
         await RunAsync(
             $"git init -q; commit 1; gantry secret set db-password --generate 32; gantry deploy shop --git root@{cluster.ServerMachine.Address}:{folder} --git-key-file {ssh.Identity} --git-host-key '{ssh.Fingerprint}' --allow external.secrets=db-password"
         );
-        Assert.Contains(
+
+        // Only a file that sets a limit is told that there were too few requests to judge.
+        Assert.DoesNotContain(
             "not judged",
             await RunAsync("commit 2; gantry source sync shop 2>&1"),
             StringComparison.Ordinal

@@ -53,7 +53,11 @@ internal sealed class ScenarioWorkers(
     /// <summary>Moves every task one step towards its desired state.</summary>
     public async Task StepAsync(CancellationToken ct)
     {
-        foreach (var task in store.Current.Tasks.Where(t => t.State >= TaskState.Assigned && t.NodeId is { } node && answers(node)).ToList())
+        foreach (
+            var task in store
+                .Current.Tasks.Where(t => t.State >= TaskState.Assigned && t.NodeId is { } node && answers(node))
+                .ToList()
+        )
         {
             if (Next(task) is { } observed)
                 await ReportAsync(task, observed, ct);

@@ -49,11 +49,6 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
                 $"Node {node.Name} cannot be drained: several replicas of {staying.Stack}_{staying.Service} cannot be replaced, and a drain does not stop them all. Scale the service down first, or reboot on the machine itself."
             );
 
-        if (!force && drain.DescribeWaitingReplacement() is { } waiting)
-            throw ApiProblemFactory.CreateRefused(
-                $"A reboot of {node.Name} would stop a task that cannot be replaced now. {waiting} Repair that service first, or accept that with --force."
-            );
-
         List<string> volumes =
         [
             .. DrainPlanBuilder.FindVolumes(state, node, change.Now).Select(volume => volume.Name),
@@ -63,6 +58,15 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
         if (volumes.Count > 0 && !force)
             throw ApiProblemFactory.CreateRefused(
                 $"Node {node.Name} has the data of {string.Join(", ", volumes)}, so the services that use it would be down during the reboot. Accept that with --force."
+            );
+
+        if (
+            !force
+            && DrainOutcome.Simulate(state, node, isForced: false, change.Now).DescribeWaitingReplacement()
+                is { } waiting
+        )
+            throw ApiProblemFactory.CreateRefused(
+                $"A reboot of {node.Name} would stop a task that cannot be replaced now. {waiting} Repair that service first, or accept that with --force."
             );
 
         change.RecordEvent(

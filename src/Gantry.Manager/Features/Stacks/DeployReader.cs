@@ -52,17 +52,8 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
             state.GetEnvironment(name).Version
         )
         {
-            Dangers = FindLostVariables(state, name, request) is { } danger ? [danger] : [],
+            Dangers = FindDangers(state, name, request),
         };
-    }
-
-    private SuspectedDanger? FindLostVariables(Snapshot state, string name, DeployRequest request)
-    {
-        if (request.KeepsFiles || state.FindStack(name) is not { IsRemoved: false })
-            return null;
-        return state.FindNewestRevision(name) is { } last
-            ? LocalVariableRules.FindLoss(name, cipher.OpenBundle(last), request.Bundle)
-            : null;
     }
 
     public DeployInputs GetInputs(string stack)
@@ -113,6 +104,15 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
             bundle.ComposeFiles,
             [.. bundle.Files.Where(f => !f.IsBase64 && named.Contains(f.Path))]
         );
+    }
+
+    private List<SuspectedDanger> FindDangers(Snapshot state, string name, DeployRequest request)
+    {
+        var isDeployed = state.FindStack(name) is { IsRemoved: false };
+        if (request.KeepsFiles || !isDeployed || state.FindNewestRevision(name) is not { } last)
+            return [];
+        var loss = LocalVariableRules.FindLoss(name, cipher.OpenBundle(last), request.Bundle);
+        return loss is null ? [] : [loss];
     }
 
     private static string? ValidateRequest(DeployRequest request)

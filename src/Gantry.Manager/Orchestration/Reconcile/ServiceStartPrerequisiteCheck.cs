@@ -1,7 +1,6 @@
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Jobs;
-using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 
@@ -29,7 +28,7 @@ internal static class ServiceStartPrerequisiteCheck
     }
 
     /// <returns>Which entry of <c>depends_on</c> a new task would wait for, for display; null if for none.</returns>
-    public static string? FindUnmetDependency(Snapshot state, Service service)
+    private static string? FindUnmetDependency(Snapshot state, Service service)
     {
         foreach (var dependency in service.StartDependencies)
         {
@@ -66,14 +65,12 @@ internal static class ServiceStartPrerequisiteCheck
             || DescribeUnmetCondition(state, previous, other, dependency.Condition) is null
         );
 
-    // A database that a drain has stopped returns only after the drain, so the tasks that must leave cannot wait for it.
+    // A database that a forced drain has stopped returns only after the drain, so the tasks that must leave cannot wait for it.
     private static bool WouldBlockDrain(Snapshot state, Service service, Service other) =>
         HasRun(state, service)
         && state.GetTasks(other.Id).Where(t => t.IsLive).ToList() is [_, ..] waiting
         && waiting.TrueForAll(t => t.Observed.IsUnschedulable)
-        && state
-            .GetTasks(service.Id)
-            .Any(t => t.NodeId is { } node && state.Find(node)?.Availability == NodeAvailability.Drain);
+        && state.GetTasks(service.Id).Any(t => t.NodeId is { } node && state.Find(node) is { IsDrainForced: true });
 
     private static string? DescribeUnmetCondition(
         Snapshot state,

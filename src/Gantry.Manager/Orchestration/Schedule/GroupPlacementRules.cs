@@ -112,7 +112,10 @@ internal static class GroupPlacementRules
 
             var requirements = new LoadIndependentNodeRequirements(member.Spec.Placement);
             foreach (var node in state.Nodes.Where(node => !requirements.MeetsConstraints(node)))
-                refusals.TryAdd(node.Id, ($"it must run beside {member.FullName}, whose constraints rule this node out", Advice));
+                refusals.TryAdd(
+                    node.Id,
+                    ($"it must run beside {member.FullName}, whose constraints rule this node out", Advice)
+                );
         }
 
         return refusals;

@@ -1,6 +1,5 @@
 using System.Collections.ObjectModel;
 using Gantry.Manager.Orchestration.Schedule.Filters;
-using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;

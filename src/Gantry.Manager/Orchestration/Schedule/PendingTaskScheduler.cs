@@ -257,6 +257,11 @@ internal sealed class PendingTaskScheduler
         var group = PlacementGroup.Find(_state, service);
         if (group is not null && group.IsFollower(service))
             PlaceWithDependencies(_state.FindService(service.Stack, group.Leader.Name)!);
+        PlaceWaiting(service, isInGroup: group is not null);
+    }
+
+    private void PlaceWaiting(Service service, bool isInGroup)
+    {
         var tasks = _state.GetTasks(service.Id).ToList();
         var waiting = tasks.FindAll(task => task.WantsNode && !IsEarly(task) && !IsWaitingForVolume(service, task));
         foreach (var returned in tasks.Where(HasJustReturned))
@@ -268,7 +273,7 @@ internal sealed class PendingTaskScheduler
 
             // If a task finds no node and its message is unchanged, nothing is written, so the transaction may have
             // room for more.
-            var isOneByOne = group is not null || VolumePlacementRules.HasPerSlotRules(service, revision.Container);
+            var isOneByOne = isInGroup || VolumePlacementRules.HasPerSlotRules(service, revision.Container);
             for (var placed = 0; placed < alike.Count && !_tx.IsFull; )
             {
                 var fitting = alike.GetRange(placed, isOneByOne ? 1 : Math.Min(_tx.Room, alike.Count - placed));

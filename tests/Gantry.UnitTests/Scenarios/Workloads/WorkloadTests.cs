@@ -22,6 +22,28 @@ public sealed class WorkloadTests
         Assert.True(failures is [], string.Join('\n', failures));
     }
 
+    /// <summary>Each of these has failed once.</summary>
+    [Theory]
+    // A drain waits for the port.
+    [InlineData(Traits.LateListener, Trigger.Drain, Circumstance.None)]
+    // A task that stops first stays while its replacement could not start.
+    [InlineData(Traits.StopFirst | Traits.Dependency, Trigger.LabelChange, Circumstance.DependencyDown)]
+    // A drain leaves the old version to the release, and the new task starts beside both.
+    [InlineData(Traits.LateListener, Trigger.Drain, Circumstance.Deploying)]
+    [InlineData(Traits.StartFirst | Traits.Dependency, Trigger.Drain, Circumstance.Deploying)]
+    // Of two old versions, the one that listens stays.
+    [InlineData(Traits.LateListener, Trigger.Rollback, Circumstance.Deploying)]
+    // A move that finds no node does not roll the last deploy back.
+    [InlineData(Traits.Volume, Trigger.LabelChange, Circumstance.JustDeployed)]
+    // A group moves for the constraint of any member, but never away from a member's data.
+    [InlineData(Traits.SharedTmpfs, Trigger.LabelChange, Circumstance.None)]
+    [InlineData(Traits.Replicated | Traits.SidecarWithVolume, Trigger.LabelChange, Circumstance.None)]
+    public Task A_fixed_workload_serves_throughout_and_its_change_ends(
+        Traits traits,
+        Trigger trigger,
+        Circumstance circumstance
+    ) => WorkloadRun.RunAsync(new Workload(traits), trigger, circumstance);
+
     private static T Pick<T>(Random random)
         where T : struct, Enum => random.GetItems(Enum.GetValues<T>(), 1)[0];
 }

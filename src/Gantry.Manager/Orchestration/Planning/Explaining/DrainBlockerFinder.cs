@@ -126,11 +126,19 @@ internal static class DrainBlockerFinder
                 $"cannot be placed: {FormatMessage(successor)}{DescribeDisruptionWait(state, service)}",
             ReplacementObstacle.Port => $"on {there} does not listen on its routed or published port yet",
             ReplacementObstacle.Prerequisite => $"on {there} is {waitReason}",
-            _ when successor.State == TaskState.Running => $"on {there} is running, but not healthy yet",
-            _ => $"on {there} is {successor.State.ToDisplayString()}: {FormatMessage(successor)}",
+            ReplacementObstacle.Startup
+            or ReplacementObstacle.Stability
+            or ReplacementObstacle.Publication
+            or ReplacementObstacle.Failure => $"on {there} is {DescribeStartup(successor)}",
+            _ => throw new InvalidOperationException($"Unknown obstacle: {obstacle}."),
         };
         return ($"its replacement {text}", HasNoPlace(successor));
     }
+
+    private static string DescribeStartup(ServiceTask task) =>
+        task.State == TaskState.Running
+            ? "running, but not healthy yet"
+            : $"{task.State.ToDisplayString()}: {FormatMessage(task)}";
 
     private static string DescribeDisruptionWait(Snapshot state, Service service)
     {

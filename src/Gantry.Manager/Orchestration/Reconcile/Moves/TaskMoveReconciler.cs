@@ -58,7 +58,11 @@ internal sealed class TaskMoveReconciler(
             return TryStop(task);
         if (task.Revision != service.Revision)
             return !IsReplacedByRelease() && TryStop(task);
+        return TakeStep(slot, task, next, reason);
+    }
 
+    private bool TakeStep(SlotTasks slot, ServiceTask task, ServiceTask? next, MoveReason reason)
+    {
         var replacement = new SlotReplacement(context.Tx.Base, service, canStart, context.Now);
         switch (replacement.Decide(slot, task, next))
         {
@@ -76,11 +80,16 @@ internal sealed class TaskMoveReconciler(
         }
     }
 
-    // The release puts the new task on another node anyway, and it ends by its deadline.
-    private bool IsReplacedByRelease() =>
-        canStart
-        && service is { IsHalted: false, Rollout: not { IsPaused: true } }
-        && !RolloutProgressLimit.HasStepsLeft(service, service.Rollout);
+    // A release that makes progress puts the new task on another node anyway.
+    private bool IsReplacedByRelease()
+    {
+        var waitsForUser =
+            service.IsHalted
+            || service.Rollout is { IsPaused: true }
+            || RolloutProgressLimit.HasStepsLeft(service, service.Rollout);
+        var lacksNode = context.Tx.Base.GetTasks(service.Id).Any(task => task.IsLive && task.Observed.IsUnschedulable);
+        return canStart && !waitsForUser && !lacksNode;
+    }
 
     private bool TryCreate(SlotTasks slot, ServiceTask task, MoveReason reason)
     {
