@@ -1,4 +1,3 @@
-using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
@@ -472,10 +471,11 @@ internal sealed record NodeAssignments(
 
     private static bool HasNetworkSidecar(Snapshot state, Service? service, ServiceTask task)
     {
-        if (service?.FileSpec.FindMainPort() is null || !state.HasNetworkSidecar(service))
+        if (service?.FileSpec.FindMainPort() is null)
             return false;
-        var group = PlacementGroup.Find(state, service);
-        return group is null || !GroupPlacementRules.IsApart(state, group, service, task);
+        var sidecars = state.GetNetworkSidecars(service).ToList();
+        var homes = sidecars.Select(sidecar => state.FindAvailableUse(sidecar, task.Slot)?.FindHome(node: null));
+        return sidecars.Count > 0 && homes.All(home => home is null || home.Node == task.NodeId);
     }
 
     private static bool IsOnlyReplica(Service? service) =>

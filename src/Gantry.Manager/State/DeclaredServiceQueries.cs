@@ -54,11 +54,11 @@ internal static class DeclaredServiceQueries
 
         public bool HasBackups(string stack) => state.GetAll<VolumeBackup>().Any(backup => backup.Stack == stack);
 
-        /// <summary>Whether another service uses the network of this one.</summary>
-        public bool HasNetworkSidecar(Service service) =>
+        /// <summary>Returns the services that use the network of this one.</summary>
+        public IEnumerable<Service> GetNetworkSidecars(Service service) =>
             state
                 .GetServices(service.Stack)
-                .Any(other => !other.IsRemoved && other.Spec.Container.Namespaces?.NetworkService == service.Name);
+                .Where(other => !other.IsRemoved && other.Spec.Container.Namespaces?.NetworkService == service.Name);
 
         /// <summary>Returns the full names of the matching services that exist or are about to, in order.</summary>
         public List<string> FindDeclaredServices(Func<ServiceSpec, bool> matches) =>

@@ -44,10 +44,16 @@ internal sealed record DrainOutcome(IReadOnlyList<UnreplacedTask> Unreplaced)
         return new DrainOutcome([.. unreplaced.OrderBy(task => task.Task.Name, StringComparer.Ordinal)]);
     }
 
-    // A plan assumes that everything starts. A drain must not count on a service that does not run now.
-    private static bool IsDown(Snapshot state, Service service) =>
-        service.Spec is { Mode.IsJob: false, Restart.Condition: RestartCondition.Any }
-        && !state.GetTasks(service.Id).Any(task => task.IsInService);
+    // A plan assumes that everything starts. A drain must not count on a service that fails now.
+    private static bool IsDown(Snapshot state, Service service)
+    {
+        if (service.Spec is not { Mode.IsJob: false, Restart.Condition: RestartCondition.Any })
+            return false;
+        return !state.GetTasks(service.Id).Any(task => task.IsInService || IsStartingWell(task));
+    }
+
+    private static bool IsStartingWell(ServiceTask task) =>
+        task is { IsLive: true, HoldsResources: true, RestartsInARow: 0, HasFailed: false, Observed.HasExited: false };
 
     private static UnreplacedTask? FindUnreplaced(Snapshot after, ServiceTask task)
     {

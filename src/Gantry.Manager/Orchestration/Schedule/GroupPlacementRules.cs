@@ -32,7 +32,8 @@ internal static class GroupPlacementRules
     /// </summary>
     public static bool MayRunApart(Snapshot state, Service service, int slot) =>
         PlacementGroup.Find(state, service) is not { } group
-        || !ListTiedMembers(state, group, service, slot).Any(member => FindData(state, member, slot) is not null);
+        || !ListTiedMembers(state, group, service, slot)
+            .Any(member => state.FindAvailableUse(member, slot) is not null);
 
     /// <summary>Whether the task is on a ready node that its group rules out.</summary>
     public static bool IsApart(Snapshot state, PlacementGroup group, Service service, ServiceTask task) =>
@@ -104,10 +105,12 @@ internal static class GroupPlacementRules
         Dictionary<NodeId, (string Reason, string Change)> refusals = [];
         foreach (var member in ListTiedMembers(state, group, service, slot))
         {
-            if (FindData(state, member, slot) is var (volume, home))
+            // While the node of the data takes no tasks, the others run elsewhere without this member.
+            if (state.FindAvailableUse(member, slot) is { } use)
             {
+                var home = state.Find(use.FindHome(node: null)!.Node)!;
                 foreach (var node in state.Nodes.Where(node => node.Id != home.Id))
-                    refusals.TryAdd(node.Id, VolumeFilter.DescribeRejection(volume, [home], node));
+                    refusals.TryAdd(node.Id, VolumeFilter.DescribeRejection(use.Volume.Name, [home], node));
             }
 
             var requirements = new LoadIndependentNodeRequirements(member.Spec.Placement);
@@ -147,17 +150,5 @@ internal static class GroupPlacementRules
             return [];
         var refusal = ($"it shares a tmpfs volume with {leader.FullName}, which does not run there", Advice);
         return state.Nodes.Where(node => !used.Contains(node.Id)).ToDictionary(node => node.Id, _ => refusal);
-    }
-
-    // While the node of the data takes no tasks, the others run elsewhere without this member.
-    private static (string Volume, Node Home)? FindData(Snapshot state, Service member, int slot)
-    {
-        foreach (var use in state.GetUses(member, member.Spec.Container, slot, node: null))
-        {
-            if (use.FindHome(node: null) is { } home && state.Find(home.Node) is { TakesTasks: true } node)
-                return (use.Volume.Name, node);
-        }
-
-        return null;
     }
 }

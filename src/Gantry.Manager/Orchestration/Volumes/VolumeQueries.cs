@@ -64,6 +64,14 @@ internal static class VolumeQueries
             where volume is { IsRemoved: false } && state.IsLocal(volume)
             select new VolumeUse(service, slot, volume, VolumeNameTemplate.IsTemplate(name));
 
+        /// <summary>Returns the first local volume of a slot whose data is on a node that takes tasks; null if there is none.</summary>
+        public VolumeUse? FindAvailableUse(Service service, int slot) =>
+            state
+                .GetUses(service, service.Spec.Container, slot, node: null)
+                .FirstOrDefault(use =>
+                    use.FindHome(node: null) is { } home && state.Find(home.Node) is { TakesTasks: true }
+                );
+
         /// <summary>Returns the local volumes of a task, which may be those of an earlier revision.</summary>
         public IEnumerable<VolumeUse> GetUses(ServiceTask task) =>
             state.Find(task.ServiceId) is { } service && state.FindRevision(service.Id, task.Revision) is { } revision

@@ -38,7 +38,7 @@ internal static class NewRouteCheck
         && task.Revision == service.Revision
         && IsWaiting(context, service)
         // A sidecar may be what listens, and it moves only after the old task has stopped.
-        && !context.Tx.State.HasNetworkSidecar(service);
+        && !context.Tx.State.GetNetworkSidecars(service).Any();
 
     /// <returns>Null until the release's deadline has passed, unless waiting is of no use.</returns>
     public static RolloutFailure? FindFailure(ReconcileContext context, Service service)

@@ -121,7 +121,8 @@ internal static class RolloutReconciler
     // An update that is replaced, as by its rollback, may already have stopped the last task that listened.
     private static int? FindServedPort(Service service, IReadOnlyList<SlotTasks> slots)
     {
-        if (service.FileSpec.FindMainPort() is not { } port)
+        // With failure_action: continue, no deadline would end the wait.
+        if (service.FailureAction == UpdateFailureAction.Continue || service.FileSpec.FindMainPort() is not { } port)
             return null;
         var isServed = slots
             .SelectMany(slot => slot.Tasks)
