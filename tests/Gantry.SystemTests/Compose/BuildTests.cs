@@ -59,6 +59,7 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
             (await DeployAsync("--build")).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
+        (await DeployAsync("--resolve-image", "always")).ExpectSuccess();
 
         await WriteAsync("app/page", "two");
         Assert.Contains(
