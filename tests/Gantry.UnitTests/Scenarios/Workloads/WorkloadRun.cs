@@ -18,7 +18,9 @@ internal sealed class WorkloadRun(
 )
 {
     private const int FaultSeconds = 90;
-    private const int MaxSecondsToEnd = 900;
+
+    /// <summary>An update and its rollback may each run into the default deadline of ten minutes.</summary>
+    private const int MaxSecondsToEnd = 1500;
 
     /// <summary>Enough for a dependency and a late listener to start one after the other, twice.</summary>
     private static readonly TimeSpan MaxOutage = TimeSpan.FromSeconds(30);
