@@ -52,4 +52,14 @@ internal sealed record ReconcileContext(
 
     /// <summary>The time on the machine's clock, which schedules follow.</summary>
     public DateTimeOffset WallTime => Now - ClockLead;
+
+    /// <summary>Whether a time has come. If not, the service and its stack are reconciled again then.</summary>
+    public bool HasPassed(ServiceId service, string stack, DateTimeOffset time)
+    {
+        if (time <= Now)
+            return true;
+        Schedule.Schedule(service, time);
+        Schedule.Schedule(stack, time);
+        return false;
+    }
 }

@@ -68,16 +68,6 @@ internal static class TaskLifecycleExtensions
                 );
         }
 
-        /// <summary>Whether a time has come. If not, the task's service and stack are reconciled again then.</summary>
-        public bool HasPassed(ServiceTask task, DateTimeOffset time)
-        {
-            if (time <= context.Now)
-                return true;
-            context.Schedule.Schedule(task.ServiceId, time);
-            context.Schedule.Schedule(task.Stack, time);
-            return false;
-        }
-
         public void SetDesired(ServiceTask task, DesiredTaskState desired)
         {
             if (task.Desired < desired)

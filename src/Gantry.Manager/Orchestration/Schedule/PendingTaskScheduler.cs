@@ -277,7 +277,7 @@ internal sealed class PendingTaskScheduler
             for (var placed = 0; placed < alike.Count && !_tx.IsFull; )
             {
                 var fitting = alike.GetRange(placed, isOneByOne ? 1 : Math.Min(_tx.Room, alike.Count - placed));
-                PlaceTasks(service, revision.Container, tasks, fitting);
+                PlaceTasks(service, revision.Container, tasks, fitting, isInGroup);
                 placed += fitting.Count;
             }
         }
@@ -320,7 +320,8 @@ internal sealed class PendingTaskScheduler
         Service service,
         ContainerSpec container,
         List<ServiceTask> tasks,
-        List<ServiceTask> waiting
+        List<ServiceTask> waiting,
+        bool isInGroup
     )
     {
         _placer ??= new TaskPlacer(SchedulerNodeBuilder.Build(_state));
@@ -330,10 +331,7 @@ internal sealed class PendingTaskScheduler
         };
 
         // A service follows one with the same host folder or tmpfs volume, which may have been placed in this round.
-        var state =
-            HostPaths.GetMounted(service.Spec).Any() || PlacementGroup.Find(_state, service) is not null
-                ? _tx.State
-                : _state;
+        var state = HostPaths.GetMounted(service.Spec).Any() || isInGroup ? _tx.State : _state;
         request = VolumePlacementRules.Apply(request, state, service, container, waiting[0].Slot);
         var tied = GroupPlacementRules.Apply(request, state, service, waiting[0].Slot);
         var result = _placer.Place(tied);

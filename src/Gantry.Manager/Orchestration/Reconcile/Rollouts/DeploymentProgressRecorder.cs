@@ -462,7 +462,8 @@ internal static class DeploymentProgressRecorder
         if (failures.IsCrashLoop(task) || doneAt is not { } stableAt || RolloutReconciler.AwaitsPort(context, task))
             return false;
         if (stableAt <= context.Now)
-            return task.HasEnded || context.HasPassed(task, SlotReplacement.GetPublicationTime(service, task));
+            return task.HasEnded
+                || context.HasPassed(service.Id, service.Stack, SlotReplacement.GetPublicationTime(service, task));
         context.Schedule.Schedule(service.Stack, stableAt);
         return false;
     }

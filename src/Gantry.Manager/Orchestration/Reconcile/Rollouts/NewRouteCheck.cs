@@ -53,7 +53,7 @@ internal static class NewRouteCheck
 
         var since = new[] { service.UpdatedAt, task.InServiceSince, context.WatchedSince }.Max()!.Value;
         var deadline = service.Release.EffectiveDeadline;
-        return HasPassed(context, service, since + deadline)
+        return context.HasPassed(service.Id, service.Stack, since + deadline)
             ? new RolloutFailure(task, $"{task.Name} was not ready within {deadline.TotalSeconds:0} s: {reason}.")
             : null;
     }
@@ -69,7 +69,7 @@ internal static class NewRouteCheck
         {
             // An older worker never reports ports.
             var since = tasks.Select(task => task.InServiceSince).Append(change.At).Max()!.Value;
-            if (HasPassed(context, service, since + TaskStabilityCheck.PublishTimeout))
+            if (context.HasPassed(service.Id, service.Stack, since + TaskStabilityCheck.PublishTimeout))
                 return [];
         }
 
@@ -81,13 +81,4 @@ internal static class NewRouteCheck
 
     private static List<ServiceTask> ListServing(ReconcileContext context, Service service) =>
         [.. SlotTasks.GetCurrentTasks(context.Tx.State, service).Where(task => task.IsInService)];
-
-    private static bool HasPassed(ReconcileContext context, Service service, DateTimeOffset time)
-    {
-        if (time <= context.Now)
-            return true;
-        context.Schedule.Schedule(service.Id, time);
-        context.Schedule.Schedule(service.Stack, time);
-        return false;
-    }
 }

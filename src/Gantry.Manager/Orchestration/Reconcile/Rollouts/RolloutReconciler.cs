@@ -427,7 +427,7 @@ internal static class RolloutReconciler
     {
         if (!task.IsInService || task.InServiceSince + time is not { } due)
             return false;
-        return context.HasPassed(task, due);
+        return context.HasPassed(task.ServiceId, task.Stack, due);
     }
 
     /// <summary>Whether a task does not listen yet on the port of a new route, or on its main port.</summary>
