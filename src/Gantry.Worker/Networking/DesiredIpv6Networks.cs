@@ -90,50 +90,34 @@ internal sealed record DesiredIpv6Networks(IReadOnlyList<Ipv6Network> All, Appli
     /// The nftables script that replaces the table, in one transaction. The priorities are those of
     /// <see cref="NftablesScriptBuilder"/>.
     /// </summary>
-    public string BuildScript(string table) =>
-        $$"""
-            add table ip6 {{table}}
-            delete table ip6 {{table}}
-            table ip6 {{table}} {
-            {{IptablesForwardRules.FormatMarkChains([.. All.Select(n => $"ip6 daddr {n.Subnet}")])}}
-              chain spoof {
-                type filter hook prerouting priority -150; policy accept;
-                {{JoinLines(
-                All.Select(n => $"ip6 saddr {n.Subnet} ct direction original fib saddr . iif oif missing drop")
-            )}}
-              }
-              chain prerouting {
-                type nat hook prerouting priority -110; policy accept;
-                {{JoinLines(All.SelectMany(n => n.BuildTranslationRules()))}}
-              }
-              chain closed {
-                {{JoinLines(All.SelectMany(n => n.BuildIsolationRules()))}}
-              }
-              chain input {
-                type filter hook input priority -15; policy accept;
-                {{NeighbourDiscovery}}
-                jump closed
-              }
-              chain forward {
-                type filter hook forward priority -10; policy accept;
-                {{NeighbourDiscovery}}
-                {{(
-                Mesh is null
-                    ? ""
-                    : $"oifname \"{Mesh.Interface}\" tcp flags & (syn|rst) == syn tcp option maxseg size set rt mtu"
-            )}}
-                ct state related accept
-                ct direction reply accept
-                jump closed
-                {{JoinLines(All.SelectMany(n => n.BuildAdmissionRules()))}}
-              }
-              chain postrouting {
-                type nat hook postrouting priority 90; policy accept;
-                {{JoinLines(All.SelectMany(n => n.BuildSourceNatRules()))}}
-              }
-            }
+    public string BuildScript(string name)
+    {
+        var table = new NftablesTable($"ip6 {name}");
+        IptablesForwardRules.AddMarkChains(table, [.. All.Select(n => $"ip6 daddr {n.Subnet}")]);
+        table.AddBaseChain(
+            "spoof",
+            "filter hook prerouting priority -150",
+            All.Select(n => $"ip6 saddr {n.Subnet} ct direction original fib saddr . iif oif missing drop")
+        );
+        table.AddBaseChain(
+            "prerouting",
+            "nat hook prerouting priority -110",
+            All.SelectMany(n => n.BuildTranslationRules())
+        );
+        table.AddChain("closed", All.SelectMany(n => n.BuildIsolationRules()));
+        table.AddBaseChain("input", "filter hook input priority -15", NeighbourDiscovery, "jump closed");
 
-            """;
-
-    private static string JoinLines(IEnumerable<string> rules) => string.Join("\n    ", rules);
+        List<string> forward = [NeighbourDiscovery];
+        if (Mesh is not null)
+            forward.Add($"oifname \"{Mesh.Interface}\" tcp flags & (syn|rst) == syn tcp option maxseg size set rt mtu");
+        forward.AddRange("ct state related accept", "ct direction reply accept", "jump closed");
+        forward.AddRange(All.SelectMany(n => n.BuildAdmissionRules()));
+        table.AddBaseChain("forward", "filter hook forward priority -10", forward);
+        table.AddBaseChain(
+            "postrouting",
+            "nat hook postrouting priority 90",
+            All.SelectMany(n => n.BuildSourceNatRules())
+        );
+        return table.FormatReplacement();
+    }
 }

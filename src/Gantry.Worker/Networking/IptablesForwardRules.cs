@@ -25,21 +25,21 @@ internal sealed class IptablesForwardRules(string comment, string tool = "iptabl
     public bool WasListed => _filter.WasListed;
 
     /// <summary>
-    /// Returns nftables chains that mark packets while they pass the raw table, at priority -300. Other software may route by
+    /// Adds nftables chains that mark packets while they pass the raw table, at priority -300. Other software may route by
     /// the mark of a packet, so it is removed afterwards.
     /// </summary>
     /// <param name="matches">For the addresses of containers whose traffic our own table filters.</param>
-    public static string FormatMarkChains(IReadOnlyList<string> matches)
+    public static void AddMarkChains(NftablesTable table, IReadOnlyList<string> matches)
     {
-        return $"{Format("mark_for_raw", -310, $"or 0x{NftablesScriptBuilder.Mark:x}")}\n{Format("unmark", -290, $"and 0x{~NftablesScriptBuilder.Mark:x}")}";
+        Add("mark_for_raw", -310, $"or 0x{NftablesScriptBuilder.Mark:x}");
+        Add("unmark", -290, $"and 0x{~NftablesScriptBuilder.Mark:x}");
 
-        string Format(string name, int priority, string change) =>
-            $$"""
-                  chain {{name}} {
-                    type filter hook prerouting priority {{priority}}; policy accept;
-                    {{string.Join("\n    ", matches.Select(match => $"{match} meta mark set meta mark {change}"))}}
-                  }
-                """;
+        void Add(string chain, int priority, string change) =>
+            table.AddBaseChain(
+                chain,
+                $"filter hook prerouting priority {priority}",
+                matches.Select(match => $"{match} meta mark set meta mark {change}")
+            );
     }
 
     /// <summary>Adds the rules that are missing, behind those with which an administrator blocks traffic. Idempotent.</summary>

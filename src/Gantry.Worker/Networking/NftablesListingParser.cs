@@ -72,10 +72,11 @@ internal static partial class NftablesListingParser
         using var document = JsonDocument.Parse(listing);
         foreach (var item in document.RootElement.GetProperty("nftables").EnumerateArray())
         {
-            // Releases of nft nest the map differently; the addresses in the rule are all that it has.
+            // Releases of nft nest the map differently; the addresses in the first rule are all that it has.
             if (
                 item.TryGetProperty("rule", out var rule)
                 && ServiceVirtualAddresses.ParseChainAddress(rule.GetProperty("chain").GetString() ?? "") is { } address
+                && !targets.ContainsKey(address)
             )
                 targets[address] =
                 [
@@ -88,6 +89,32 @@ internal static partial class NftablesListingParser
 
         return targets;
     }
+
+    /// <summary>Whether two listings have the same sets and chains, with the same rules. When each was created does not matter.</summary>
+    public static bool AreEquivalent(string? one, string? other) =>
+        one is not null && other is not null && ListItems(one).SequenceEqual(ListItems(other));
+
+    // The sort is stable, so the rules of a chain keep their order.
+    private static List<string> ListItems(string listing)
+    {
+        using var document = JsonDocument.Parse(listing);
+        var items = document
+            .RootElement.GetProperty("nftables")
+            .EnumerateArray()
+            .Select(item => item.EnumerateObject().First());
+        return
+        [
+            .. items
+                .OrderBy(item => $"{item.Name} {GetOwnerName(item.Value)}", StringComparer.Ordinal)
+                .Select(item => HandleRegex().Replace(item.Value.GetRawText(), "")),
+        ];
+    }
+
+    private static string? GetOwnerName(JsonElement item) =>
+        item.TryGetProperty("chain", out var name) || item.TryGetProperty("name", out name) ? name.GetString() : null;
+
+    [GeneratedRegex("\"handle\": ?\\d+")]
+    private static partial Regex HandleRegex();
 
     [GeneratedRegex(@"\b\d{1,3}(\.\d{1,3}){3}\b")]
     private static partial Regex AddressRegex();

@@ -1,16 +1,15 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using System.Text;
 using Gantry.Worker.Dns;
 
 namespace Gantry.Worker.Networking;
 
 /// <summary>
-/// Builds the nftables script that replaces one table with a set of routes, in one transaction. Pure; equal sets give
-/// equal scripts, whatever their order.
+/// Builds the nftables table for a set of routes. Pure; equal sets give equal tables, whatever their order. Each published
+/// port and each virtual address has a chain of its own, so that a changed replica changes no other rule.
 /// <para>
-/// A packet that is inside the old rules at that moment finds their maps empty, though not their sets
+/// A packet that is inside the old rules while they are replaced finds their maps empty, though not their sets
 /// (findings/nftables-replace-empties-maps.sh). So every rule with a map is followed by one that does without.
 /// Match lists of subnets with <see cref="SubnetMatchBuilder"/>, because interval sets can also be empty then.
 /// </para>
@@ -32,28 +31,22 @@ internal static class NftablesScriptBuilder
 
     /// <param name="bridges">Names of the interfaces with the container subnets.</param>
     /// <exception cref="ArgumentException">A route is impossible for any kernel; the message says which.</exception>
-    public static string Write(string table, DesiredNftablesRuleset desired, IReadOnlyList<string> bridges)
+    public static NftablesTable Build(string name, DesiredNftablesRuleset desired, IReadOnlyList<string> bridges)
     {
         var routes = GroupIntoRanges(SortRoutes(desired.Routes));
-        var script = new StringBuilder();
-
-        // Adding the table first allows deleting it even if it did not exist.
-        AppendLine(script, $"add table ip {table}");
-        AppendLine(script, $"delete table ip {table}");
-        AppendLine(script, $"table ip {table} {{");
-        WriteSet(script, "bridges", "ifname", bridges.Order(StringComparer.Ordinal).Select(name => $"\"{name}\""));
-        WriteGuard(script);
-        WritePorts(script, routes, desired.ContainerSubnets);
-        WriteClosed(script, desired.Closed);
+        var table = new NftablesTable($"ip {name}");
+        table.AddSet("bridges", "ifname", bridges.Order(StringComparer.Ordinal).Select(bridge => $"\"{bridge}\""));
+        AddGuard(table);
+        AddPorts(table, routes, desired.ContainerSubnets);
+        AddClosed(table, desired.Closed);
         if (desired.Virtual.All.Count > 0)
-            desired.Virtual.Write(script, SetVirtualMark);
-        desired.Mesh?.Write(script, SetMark);
-        WriteHooks(script, desired);
-        WriteEngineRules(script, desired);
-        WriteRejectRules(script, routes.Where(range => range.First.Backends.Count == 0), desired.ContainerSubnets);
-        WriteDnsRetryRules(script, desired.ContainerSubnets);
-        AppendLine(script, "}");
-        return script.ToString();
+            desired.Virtual.AddTo(table, SetVirtualMark);
+        desired.Mesh?.AddTo(table, SetMark);
+        AddHooks(table, desired);
+        AddEngineRules(table, desired);
+        AddRejectRules(table, routes.Where(range => range.First.Backends.Count == 0), desired.ContainerSubnets);
+        AddDnsRetryRules(table, desired.ContainerSubnets);
+        return table;
     }
 
     /// <summary>An expression that gives each new connection the next of the values.</summary>
@@ -121,186 +114,162 @@ internal static class NftablesScriptBuilder
     private static string Describe(PortRoute route) =>
         $"Port {route.Port}/{FormatProtocol(route.Protocol)} on {route.HostIp?.ToString() ?? "every address"}";
 
-    private static IEnumerable<string> SortSubnets(IReadOnlyList<IPNetwork> subnets) =>
-        subnets.Distinct().Select(subnet => subnet.ToString()).Order(StringComparer.Ordinal);
-
-    private static void WriteSet(StringBuilder script, string name, string type, IEnumerable<string> elements)
-    {
-        AppendLine(script, $"  set {name} {{");
-        AppendLine(script, $"    type {type}");
-        if (string.Join(", ", elements) is { Length: > 0 } list)
-            AppendLine(script, $"    elements = {{ {list} }}");
-        AppendLine(script, "  }");
-    }
-
     // route_localnet makes the kernel accept 127.0.0.0/8 on the bridges; without this rule, a container could then
     // reach everything that listens only on the host's loopback (CVE-2020-8558). Replies to our own connections arrive
     // for the bridge's address and are translated back later, so no legitimate packet matches.
-    private static void WriteGuard(StringBuilder script)
-    {
-        AppendLine(script, "  chain guard {");
-        AppendLine(script, "    type filter hook prerouting priority -300; policy accept;");
-        AppendLine(script, "    iifname @bridges ip daddr 127.0.0.0/8 drop");
-        AppendLine(script, "    iifname @bridges ip saddr 127.0.0.0/8 drop");
-        AppendLine(script, "  }");
-    }
+    private static void AddGuard(NftablesTable table) =>
+        table.AddBaseChain(
+            "guard",
+            "filter hook prerouting priority -300",
+            "iifname @bridges ip daddr 127.0.0.0/8 drop",
+            "iifname @bridges ip saddr 127.0.0.0/8 drop"
+        );
 
     // Replies on accepted inbound connections do not count as outbound traffic.
-    private static void WriteClosed(StringBuilder script, IReadOnlyList<InternalNetworkSubnets> networks)
+    private static void AddClosed(NftablesTable table, IReadOnlyList<InternalNetworkSubnets> networks)
     {
         if (networks.Count == 0)
             return;
-        AppendLine(script, "  chain closed {");
+
         var exits = networks.SelectMany(n => n.Exits).Select(e => (new IPNetwork(e.From, 32), IPNetwork.Parse(e.To)));
-        foreach (var match in SubnetMatchBuilder.MatchAnyPair(exits))
-            AppendLine(script, $"    {match} accept");
+        var rules = SubnetMatchBuilder.MatchAnyPair(exits).Select(match => $"{match} accept").ToList();
         foreach (var network in networks)
         {
             // A container's address is known only once it runs. A first packet that is dropped is sent again; a
             // rejected one fails.
             var verdict = network.MayHaveExits ? "drop" : "reject with icmp type admin-prohibited";
             var isOutside = SubnetMatchBuilder.MatchNone("ip daddr", network.Parts.Select(IPNetwork.Parse));
-            AppendLine(script, $"    ip saddr {network.Own} {isOutside} ct direction original {verdict}");
+            rules.Add($"ip saddr {network.Own} {isOutside} ct direction original {verdict}");
         }
 
-        AppendLine(script, "  }");
-        foreach (var hook in (string[])["forward", "input"])
-        {
-            AppendLine(script, $"  chain closed_{hook} {{");
-            AppendLine(script, $"    type filter hook {hook} priority -15; policy accept;");
-            AppendLine(script, "    jump closed");
-            AppendLine(script, "  }");
-        }
+        table.AddChain("closed", rules);
+        table.AddBaseChain("closed_forward", "filter hook forward priority -15", "jump closed");
+        table.AddBaseChain("closed_input", "filter hook input priority -15", "jump closed");
     }
 
-    private static void WritePorts(
-        StringBuilder script,
+    // With "goto", a port without backends does not fall through to the route of the same port for all addresses.
+    private static void AddPorts(
+        NftablesTable table,
         List<(PortRoute First, int Last)> routes,
         IReadOnlyList<IPNetwork> containerSubnets
     )
     {
-        AppendLine(script, "  chain ports {");
-        WriteDnsExemption(script, containerSubnets);
+        var rules = BuildDnsExemptions(containerSubnets).ToList();
         foreach (var (route, last) in routes)
         {
-            foreach (var action in BuildActions(route, isRange: last > route.Port))
-                AppendLine(script, $"    {FormatMatch(route, last)} {action}");
+            var address = route.HostIp is null ? "" : $"_{route.HostIp}".Replace('.', '_');
+            var chain = $"{FormatProtocol(route.Protocol)}_{route.Port}{address}";
+            table.AddChain(chain, BuildTranslations(route, isRange: last > route.Port));
+            rules.Add($"{FormatMatch(route, last)} goto {chain}");
         }
 
-        AppendLine(script, "  }");
+        table.AddChain("ports", rules);
     }
 
     // Containers send DNS queries to port 53 of the gateway. A stack that publishes port 53 must not block them.
-    private static void WriteDnsExemption(StringBuilder script, IReadOnlyList<IPNetwork> containerSubnets)
-    {
-        foreach (var match in SubnetMatchBuilder.MatchAny("ip daddr", containerSubnets))
-            AppendLine(script, $"    {match} meta l4proto {{ tcp, udp }} th dport {DnsSettings.StandardPort} return");
-    }
+    private static IEnumerable<string> BuildDnsExemptions(IReadOnlyList<IPNetwork> containerSubnets) =>
+        SubnetMatchBuilder
+            .MatchAny("ip daddr", containerSubnets)
+            .Select(match => $"{match} meta l4proto {{ tcp, udp }} th dport {DnsSettings.StandardPort} return");
 
     // After a worker is killed, nothing listens for a moment. A resolver repeats a query that gets no reply, but gives up
     // at once if the port is closed, and programs such as nginx then exit.
-    private static void WriteDnsRetryRules(StringBuilder script, IReadOnlyList<IPNetwork> containerSubnets)
+    private static void AddDnsRetryRules(NftablesTable table, IReadOnlyList<IPNetwork> containerSubnets)
     {
         var isClosedPort =
             $"icmp type destination-unreachable icmp code port-unreachable ct original protocol udp ct original proto-dst {DnsSettings.StandardPort}";
-        AppendLine(script, "  chain dns_retry {");
-        AppendLine(script, "    type filter hook output priority -10; policy accept;");
-        foreach (var match in SubnetMatchBuilder.MatchAny("ip saddr", containerSubnets))
-            AppendLine(script, $"    {isClosedPort} {match} drop");
-        AppendLine(script, "  }");
+        var rules = SubnetMatchBuilder
+            .MatchAny("ip saddr", containerSubnets)
+            .Select(match => $"{isClosedPort} {match} drop");
+        table.AddBaseChain("dns_retry", "filter hook output priority -10", rules);
     }
 
-    private static IEnumerable<string> BuildActions(PortRoute route, bool isRange)
+    // nft accepts a port in a translation only in a rule that matches the protocol.
+    private static IEnumerable<string> BuildTranslations(PortRoute route, bool isRange)
     {
         var backends = route
             .Backends.Distinct()
             .OrderBy(b => b.Address.ToString(), StringComparer.Ordinal)
             .ThenBy(b => b.Port)
             .ToList();
+        var translate = $"meta l4proto {FormatProtocol(route.Protocol)} {SetMark} dnat ip to";
         if (backends.Count > 1)
-            yield return $"{SetMark} dnat ip to {FormatRoundRobin([.. backends.Select(b => isRange ? $"{b.Address}" : $"{b.Address} . {b.Port}")])}";
-
-        // Without backends it must not fall through: a route of the same port for all addresses would match.
-        yield return backends is [var first, ..]
-            ? $"{SetMark} dnat ip to {(isRange ? $"{first.Address}" : $"{first}")}"
-            : "return";
+            yield return $"{translate} {FormatRoundRobin(backends.ConvertAll(b => isRange ? $"{b.Address}" : $"{b.Address} . {b.Port}"))}";
+        if (backends is [var first, ..])
+            yield return isRange ? $"{translate} {first.Address}" : $"{translate} {first}";
     }
 
     // Ten before the engine's own chains (-100 and 100): a port is either ours or the engine's, and ours is checked
     // first. nft 1.0.6 knows the name "dstnat" only in prerouting, hence numbers.
-    private static void WriteHooks(StringBuilder script, DesiredNftablesRuleset desired)
+    private static void AddHooks(NftablesTable table, DesiredNftablesRuleset desired)
     {
-        AppendLine(script, "  chain prerouting {");
-        AppendLine(script, "    type nat hook prerouting priority -110; policy accept;");
-        if (desired.Virtual.All.Count > 0)
-            AppendLine(script, "    ip daddr @virtual_addresses jump virtual_callers");
-        AppendLine(script, "    fib daddr type local jump ports");
-        AppendLine(script, "  }");
-        AppendLine(script, "  chain output {");
-        AppendLine(script, "    type nat hook output priority -110; policy accept;");
-        if (desired.Virtual.All.Count > 0)
-            AppendLine(script, "    ip daddr @virtual_addresses jump virtual");
-        AppendLine(script, "    fib daddr type local jump ports");
-        AppendLine(script, "  }");
+        AddDestinationHook("prerouting", virtualChain: "virtual_callers");
+        AddDestinationHook("output", virtualChain: "virtual");
+
+        var isPublished =
+            $"ct mark and {FormatHex(Mark | ServiceVirtualAddresses.Mark)} == {FormatHex(Mark)} ct status dnat";
+        var rules = desired.Mesh?.BuildSourceNatRules(isPublished).ToList() ?? [];
 
         // Masquerades only clients that could not get a reply otherwise: the host's loopback, and containers.
         var isOurs = $"ct mark and {FormatHex(Mark)} == {FormatHex(Mark)} ct status dnat";
-        AppendLine(script, "  chain postrouting {");
-        AppendLine(script, "    type nat hook postrouting priority 90; policy accept;");
-        desired.Mesh?.WriteSources(
-            script,
-            $"ct mark and {FormatHex(Mark | ServiceVirtualAddresses.Mark)} == {FormatHex(Mark)} ct status dnat"
-        );
-        AppendLine(script, $"    {isOurs} ip saddr 127.0.0.0/8 masquerade");
+        rules.Add($"{isOurs} ip saddr 127.0.0.0/8 masquerade");
         foreach (var match in SubnetMatchBuilder.MatchAny("ip saddr", desired.ContainerSubnets))
-            AppendLine(script, $"    {isOurs} {match} masquerade");
-        AppendLine(script, "  }");
+            rules.Add($"{isOurs} {match} masquerade");
+        table.AddBaseChain("postrouting", "nat hook postrouting priority 90", rules);
+
+        void AddDestinationHook(string hook, string virtualChain)
+        {
+            string[] toVirtual =
+                desired.Virtual.All.Count > 0 ? [$"ip daddr @virtual_addresses jump {virtualChain}"] : [];
+            table.AddBaseChain(
+                hook,
+                $"nat hook {hook} priority -110",
+                [.. toVirtual, "fib daddr type local jump ports"]
+            );
+        }
     }
 
     // The engine has such rules too. A firewall that is reloaded removes them until the engine restarts: its containers
     // would be open to each other, and offline. The mesh has an isolation of its own.
-    private static void WriteEngineRules(StringBuilder script, DesiredNftablesRuleset desired)
+    private static void AddEngineRules(NftablesTable table, DesiredNftablesRuleset desired)
     {
         if (desired.Bridges.Count == 0)
             return;
-        AppendLine(script, "  chain isolation {");
-        AppendLine(script, "    type filter hook forward priority -5; policy accept;");
-        AppendLine(script, "    ct state != new accept");
-        AppendLine(script, "    ct status dnat accept");
-        foreach (
-            var subnet in SortSubnets([
-                .. desired.Bridges.Where(b => b.IsIsolated && desired.Mesh is null).Select(b => b.Subnet),
-            ])
-        )
-            AppendLine(script, $"    ip daddr {subnet} ip saddr != {subnet} drop");
-        AppendLine(script, "  }");
+
+        var isolated = desired.Bridges.Where(b => b.IsIsolated && desired.Mesh is null).Select(b => $"{b.Subnet}");
+        var drops = isolated
+            .Distinct()
+            .Order(StringComparer.Ordinal)
+            .Select(subnet => $"ip daddr {subnet} ip saddr != {subnet} drop");
+        table.AddBaseChain(
+            "isolation",
+            "filter hook forward priority -5",
+            ["ct state != new accept", "ct status dnat accept", .. drops]
+        );
 
         var masqueraded = desired.Bridges.Where(b => b.IsMasqueraded).Select(b => b.Subnet);
         var isOutside = SubnetMatchBuilder.MatchNone("ip daddr", desired.ContainerSubnets);
-        AppendLine(script, "  chain outbound {");
-        AppendLine(script, "    type nat hook postrouting priority 110; policy accept;");
-        foreach (var match in SubnetMatchBuilder.MatchAny("ip saddr", masqueraded))
-            AppendLine(script, $"    {match} {isOutside} ip daddr < 224.0.0.0 masquerade");
-        AppendLine(script, "  }");
+        var rules = SubnetMatchBuilder
+            .MatchAny("ip saddr", masqueraded)
+            .Select(match => $"{match} {isOutside} ip daddr < 224.0.0.0 masquerade");
+        table.AddBaseChain("outbound", "nat hook postrouting priority 110", rules);
     }
 
-    private static void WriteRejectRules(
-        StringBuilder script,
+    private static void AddRejectRules(
+        NftablesTable table,
         IEnumerable<(PortRoute First, int Last)> routes,
         IReadOnlyList<IPNetwork> containerSubnets
     )
     {
-        AppendLine(script, "  chain refuse {");
-        AppendLine(script, "    type filter hook input priority -10; policy accept;");
-        WriteDnsExemption(script, containerSubnets);
+        var rules = BuildDnsExemptions(containerSubnets).ToList();
         foreach (var (route, last) in routes)
         {
             // Reject only new connections, because an outgoing connection of this host may use the same local port.
             var mode = route.Protocol == PortProtocol.Tcp ? "reject with tcp reset" : "reject";
-            AppendLine(script, $"    ct state new {FormatMatch(route, last)} {mode}");
+            rules.Add($"ct state new {FormatMatch(route, last)} {mode}");
         }
 
-        AppendLine(script, "  }");
+        table.AddBaseChain("refuse", "filter hook input priority -10", rules);
     }
 
     private static string FormatMatch(PortRoute route, int last)
@@ -319,6 +288,4 @@ internal static class NftablesScriptBuilder
         };
 
     private static string FormatHex(uint value) => $"0x{value.ToString("x8", CultureInfo.InvariantCulture)}";
-
-    private static void AppendLine(StringBuilder script, string line) => script.Append(line).Append('\n');
 }

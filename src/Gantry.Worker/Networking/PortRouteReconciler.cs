@@ -18,9 +18,10 @@ internal sealed partial class PortRouteReconciler : IPortRules
     private readonly Ipv6NetworkReconciler _ipv6;
     private readonly ILogger<PortRouteReconciler> _log;
 
-    // Our last script, and the kernel's listing right after it was applied. Later listings are compared with that one
-    // and not with our script, because every version of nft prints rules differently.
-    private string? _script;
+    // What we last gave the kernel, and its listing of that. Later listings are compared with that one and not with our
+    // rules, because every version of nft prints rules differently. A listing is slow, so there is none after a change of
+    // single chains.
+    private NftablesTable? _applied;
     private string? _listing;
     private IReadOnlyList<string> _bridges = [];
 
@@ -71,7 +72,7 @@ internal sealed partial class PortRouteReconciler : IPortRules
     {
         var (desired, bridges) = FilterExistingNetworks(assigned);
         await (
-            desired.IsEmpty || _script is null ? CompareAsync(desired, bridges, ct) : ChangeAsync(desired, bridges, ct)
+            desired.IsEmpty || _applied is null ? CompareAsync(desired, bridges, ct) : ChangeAsync(desired, bridges, ct)
         );
         await ApplyIpv6Async(desired.Ipv6, isCompared: false, ct);
     }
@@ -93,11 +94,20 @@ internal sealed partial class PortRouteReconciler : IPortRules
 
     private async Task ChangeAsync(DesiredNftablesRuleset desired, IReadOnlyList<string> bridges, CancellationToken ct)
     {
-        var script = NftablesScriptBuilder.Write(_table, desired, bridges);
-        if (script != _script)
+        var table = NftablesScriptBuilder.Build(_table, desired, bridges);
+        var changes = table.FormatChanges(_applied!);
+        if (changes.Length > 0)
         {
             var before = _bridges;
-            await ReplaceAsync(script, bridges, before, ct);
+            try
+            {
+                await SendAsync(changes, table, bridges, before, ct);
+            }
+            catch (NetworkingException)
+            {
+                // Another program has removed what the changes refer to.
+                await SendAsync(table.FormatReplacement(), table, bridges, before, ct);
+            }
 
             // If that was the only change since the last comparison, the next one can be left out.
             if (FirewallGeneration.TryRead() == _checkedGeneration + 1)
@@ -140,7 +150,8 @@ internal sealed partial class PortRouteReconciler : IPortRules
 
         await _forward.RemoveAsync(ct);
         await _ipv6.RemoveAsync(ct);
-        (_script, _listing) = (null, null);
+        _applied = null;
+        _listing = null;
     }
 
     // A network that is still to be created has no bridge and no containers. Leave our rules unchanged while the engine
@@ -178,18 +189,22 @@ internal sealed partial class PortRouteReconciler : IPortRules
             return await ApplyNothingAsync(desired, ct);
 
         _isRemoved = false;
-        var script = NftablesScriptBuilder.Write(_table, desired, bridges);
-        // Without a listing, rules were changed by FollowAsync since the last comparison.
-        var isSame = script == _script && _listing is not null;
-        var isChanged = await RepairRulesAsync(desired, bridges, script, isSame, ct);
+        var table = NftablesScriptBuilder.Build(_table, desired, bridges);
+        var isSame = table.IsSameAs(_applied);
+        var isChanged = await RepairRulesAsync(desired, bridges, table, isSame, ct);
 
         isChanged |= await LocalBridges.EnableForwardingAsync(ct);
         foreach (var bridge in bridges)
             isChanged |= await LocalBridges.SetRouteLocalnetAsync(bridge, on: true, ct);
 
         // A restarted container may have its old address, but has a new interface.
-        if (LocalBridges.ListInterfaces() is var interfaces && !interfaces.SequenceEqual(_interfaces))
-            (_reflected, _interfaces) = ([], interfaces);
+        var interfaces = LocalBridges.ListInterfaces();
+        if (!interfaces.SequenceEqual(_interfaces))
+        {
+            _reflected = [];
+            _interfaces = interfaces;
+        }
+
         await SetHairpinsAsync(desired, ct);
 
         if (!isChanged)
@@ -204,29 +219,26 @@ internal sealed partial class PortRouteReconciler : IPortRules
     private async Task<bool> RepairRulesAsync(
         DesiredNftablesRuleset desired,
         IReadOnlyList<string> bridges,
-        string script,
+        NftablesTable table,
         bool isSame,
         CancellationToken ct
     )
     {
         var generation = FirewallGeneration.TryRead();
-        var isUntouched = script == _script && generation is not null && generation == _checkedGeneration;
-        if (isUntouched && isSame)
+        if (isSame && generation is not null && generation == _checkedGeneration)
             return false;
 
         var listing = await ListAsync(ct);
-        (_reflected, _hairpins) = ([], []);
-        if (isUntouched && FirewallGeneration.TryRead() == generation)
+        _reflected = [];
+        _hairpins = [];
+        var differs = false;
+        if (!isSame || listing is null || listing != _listing)
         {
-            _listing = listing;
-            return false;
-        }
-
-        var differs = !isSame || listing != _listing;
-        if (differs)
-        {
-            await ReplaceAsync(script, bridges, ParseGuardedBridges(listing), ct);
+            await SendAsync(table.FormatReplacement(), table, bridges, ParseGuardedBridges(listing), ct);
             _listing = await ListAsync(ct);
+            if (FirewallGeneration.TryRead() == generation + 1)
+                generation++;
+            differs = !isSame || !NftablesListingParser.AreEquivalent(listing, _listing);
             if (ConntrackTimeouts.ExtendCloseWait() is { } problem)
                 LogTimeoutKept(problem);
             ForgetStaleFlows(desired);
@@ -249,21 +261,24 @@ internal sealed partial class PortRouteReconciler : IPortRules
     }
 
     // Until this succeeds, the kernel's state is unknown.
-    private async Task ReplaceAsync(
+    private async Task SendAsync(
         string script,
+        NftablesTable table,
         IReadOnlyList<string> bridges,
         IReadOnlyList<string> guarded,
         CancellationToken ct
     )
     {
-        (_script, _listing) = (null, null);
+        _applied = null;
+        _listing = null;
 
         // A bridge that leaves the set loses its guard rule, so route_localnet must be turned off first.
         foreach (var bridge in guarded.Except(bridges))
             await LocalBridges.SetRouteLocalnetAsync(bridge, on: false, ct);
 
         await Nftables.ChangeAsync(script, ct);
-        (_script, _bridges) = (script, bridges);
+        _applied = table;
+        _bridges = bridges;
     }
 
     // Setting hairpin mode is not reported as a change, because every new container adds a bridge port.
@@ -301,7 +316,8 @@ internal sealed partial class PortRouteReconciler : IPortRules
                 LogForgotten(forgotten);
         }
 
-        (_mayHaveUdpFlows, _virtualBackends) = (hasUdp, backends);
+        _mayHaveUdpFlows = hasUdp;
+        _virtualBackends = backends;
     }
 
     /// <summary>The bridges that the kernel's table refers to.</summary>

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text;
 using Gantry.Model.Networks;
 using Gantry.Wire;
 using Gantry.Worker.Dns;
@@ -55,46 +54,28 @@ internal sealed record ServiceVirtualAddresses(
         return new ServiceVirtualAddresses(all, callers);
     }
 
-    public void Write(StringBuilder script, string mark)
+    public void AddTo(NftablesTable table, string mark)
     {
         foreach (var service in All)
-        {
-            script.Append($"  chain {GetChainName(service)} {{\n");
-            if (service.Backends.Count > 0)
-                script.Append($"    {mark} {service.Translations.First()}\n");
-            script.Append("  }\n");
-        }
+            table.AddChain(GetChainName(service), service.Translations.Select(translation => $"{mark} {translation}"));
 
         // A set of subnets would be shorter, but is empty for a moment whenever the table is replaced.
-        script.Append("  chain virtual_callers {\n");
-        foreach (var caller in Callers.GroupBy(c => c.From, c => c.To))
-            script.Append($"    ip saddr {caller.Key} ip daddr {{ {string.Join(", ", caller)} }} goto virtual\n");
-        script.Append("  }\n");
+        var callers = Callers.GroupBy(caller => caller.From, caller => caller.To);
+        table.AddChain(
+            "virtual_callers",
+            callers.Select(to => $"ip saddr {to.Key} ip daddr {{ {string.Join(", ", to)} }} goto virtual")
+        );
 
-        script.Append(
-            $$"""
-              map virtual_services {
-                type ipv4_addr : verdict
-                elements = { {{string.Join(", ", All.Select(s => $"{s.Address} : jump {GetChainName(s)}"))}} }
-              }
-              chain virtual {
-                ip daddr vmap @virtual_services
-                {{string.Join(
-                "\n    ",
-                All.Where(s => s.Backends.Count > 0).Select(s => $"ip daddr {s.Address} {mark} {s.Translations.Last()}")
-            )}}
-              }
-              set virtual_addresses {
-                type ipv4_addr
-                elements = { {{string.Join(", ", All.Select(s => s.Address))}} }
-              }
-              chain unserved {
-                type filter hook forward priority -20; policy accept;
-                ip daddr @virtual_addresses meta l4proto tcp reject with tcp reset
-                ip daddr @virtual_addresses reject
-              }
+        table.AddVerdictMap("virtual_services", "ipv4_addr", All.Select(s => $"{s.Address} : goto {GetChainName(s)}"));
+        var withoutMap = All.Select(service => $"ip daddr {service.Address} goto {GetChainName(service)}");
+        table.AddChain("virtual", ["ip daddr vmap @virtual_services", .. withoutMap]);
 
-            """
+        table.AddSet("virtual_addresses", "ipv4_addr", All.Select(service => $"{service.Address}"));
+        table.AddBaseChain(
+            "unserved",
+            "filter hook forward priority -20",
+            "ip daddr @virtual_addresses meta l4proto tcp reject with tcp reset",
+            "ip daddr @virtual_addresses reject"
         );
     }
 

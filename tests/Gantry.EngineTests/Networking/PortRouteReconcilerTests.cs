@@ -208,6 +208,32 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     }
 
     [Fact]
+    public async Task Follow_brings_back_a_table_that_another_program_has_deleted()
+    {
+        await ApplyAsync([_backends[0]]);
+        await HostTool.RunAsync(Ct, "nft", "delete", "table", "ip", $"gantry_{Lab.Suffix}");
+
+        await _routes.FollowAsync(CreateRuleset(_backends, null), Ct);
+
+        AssertAllReplicas(
+            await SendRequestsAsync(url => Lab.GetFromClientAsync(url, Ct), Lab.HostAddress, times: Replicas)
+        );
+    }
+
+    [Fact]
+    public async Task A_foreign_change_after_Follow_counts_as_a_repair_only_if_it_touched_our_table()
+    {
+        await ApplyAsync([_backends[0]]);
+        await _routes.FollowAsync(CreateRuleset(_backends, null), Ct);
+        await HostTool.RunAsync(Ct, "nft", $"add table ip other_{Lab.Suffix}; delete table ip other_{Lab.Suffix}");
+        Assert.Equal(PortRouteApplyResult.Unchanged, await ApplyAsync(_backends));
+
+        await _routes.FollowAsync(CreateRuleset([_backends[0]], null), Ct);
+        await HostTool.RunAsync(Ct, "nft", "flush", "chain", "ip", $"gantry_{Lab.Suffix}", "ports");
+        Assert.Equal(PortRouteApplyResult.Repaired, await ApplyAsync([_backends[0]]));
+    }
+
+    [Fact]
     public async Task Follow_works_without_a_previous_apply()
     {
         await _routes.FollowAsync(CreateRuleset(_backends, null), Ct);
@@ -360,7 +386,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
             await _routes.ApplyAsync(new DesiredNftablesRuleset([route], _subnets), Ct)
         );
 
-        var rules = await HostTool.RunAsync(Ct, "nft", "list", "chain", "ip", $"gantry_{Lab.Suffix}", "ports");
+        var rules = await HostTool.RunAsync(Ct, "nft", "list", "table", "ip", $"gantry_{Lab.Suffix}");
         Assert.Contains($"sctp dport {_port} ", rules, StringComparison.Ordinal);
         Assert.Contains($"dnat to {_backends[0]}", rules, StringComparison.Ordinal);
         Assert.Equal(

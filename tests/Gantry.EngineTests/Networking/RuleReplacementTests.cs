@@ -14,7 +14,7 @@ public sealed class RuleReplacementTests
 {
     // Each packet is dropped after it is counted, so the kernel treats the next one as a new connection.
     private const string Script = """
-        rules=$1 destination=$2 expected=$3
+        rules=$1 destination=$2 expected=$3 there=${4:-$1} back=${5:-$1}
         echo 1 | tee /proc/sys/net/ipv4/ip_forward >/proc/sys/net/ipv6/conf/all/forwarding
         ip link add uplink up type veth peer name router; ip link set router up
         ip address add 192.0.2.1/24 dev uplink; ip route add default dev uplink; ip -6 route add default dev uplink
@@ -31,7 +31,7 @@ public sealed class RuleReplacementTests
           ip route add default via 10.1.0.1; ip route add default via fd00::1
           exec dd if=/dev/zero bs=1 count=10M >/dev/udp/$destination/9" &
         until (($(count sent) > 0)); do kill -0 $!; done
-        for i in $(seq 100); do nft -f - <<<"$rules"; done
+        for i in $(seq 50); do nft -f - <<<"$there"; nft -f - <<<"$back"; done
         kill $! || true
         wait
         echo "$(count sent) $(count forwarded)"
@@ -53,6 +53,66 @@ public sealed class RuleReplacementTests
         var desired = Ruleset with { Virtual = new ServiceVirtualAddresses([service], [($"{ClientSubnet}", Server)]) };
 
         return AssertAllForwardedAsync(desired, $"ip daddr {OtherSubnet} ip saddr 192.0.2.1");
+    }
+
+    [Fact]
+    public async Task Every_connection_reaches_a_replica_while_single_chains_and_elements_change()
+    {
+        var one = BuildTable(replicas: [3, 4], others: 2);
+        var other = BuildTable(replicas: [4, 5, 6], others: 5);
+
+        var (sent, forwarded) = await CountAsync(
+            one.FormatReplacement(),
+            $"{Server}",
+            $"ip daddr {OtherSubnet} ip saddr 192.0.2.1",
+            other.FormatChanges(one),
+            one.FormatChanges(other)
+        );
+
+        Assert.Equal(sent, forwarded);
+    }
+
+    [Fact]
+    public async Task Changes_give_the_kernel_the_same_table_as_a_replacement()
+    {
+        var everything = Ruleset with
+        {
+            Routes = [new PortRoute(null, 8080, PortProtocol.Tcp, [new(Client, 80), new(Server, 80)])],
+            Mesh = CreateMesh(own: ServerSubnet, other: ClientSubnet),
+            Closed = [new InternalNetworkSubnets(ClientSubnet, [$"{ClientSubnet}"])],
+            Bridges = [new BridgeSubnet(ClientSubnet, IsIsolated: true, IsMasqueraded: true)],
+        };
+        NftablesTable[] tables =
+        [
+            NftablesScriptBuilder.Build(Table, Ruleset, []),
+            NftablesScriptBuilder.Build(Table, everything, ["node", "uplink"]),
+            BuildTable(replicas: [3, 4], others: 5),
+            BuildTable(replicas: [], others: 2),
+        ];
+
+        foreach (var before in tables)
+        {
+            foreach (var after in tables)
+            {
+                var changed = await ListAsync(before.FormatReplacement(), after.FormatChanges(before));
+                var replaced = await ListAsync(after.FormatReplacement());
+                Assert.True(NftablesListingParser.AreEquivalent(replaced, changed), $"{replaced}\n{changed}");
+            }
+        }
+
+        static Task<string> ListAsync(params string[] scripts) =>
+            HostTool.RunAsync(
+                TestContext.Current.CancellationToken,
+                [
+                    "unshare",
+                    "--net",
+                    "bash",
+                    "-ec",
+                    $"for s; do nft -f - <<<$s; done; nft -j list table ip {Table}",
+                    "bash",
+                    .. scripts,
+                ]
+            );
     }
 
     [Fact]
@@ -128,6 +188,24 @@ public sealed class RuleReplacementTests
         Assert.Equal(sent, forwarded);
     }
 
+    /// <param name="replicas">The last bytes of the addresses behind <see cref="Server"/>.</param>
+    /// <param name="others">The number of other virtual addresses.</param>
+    private static NftablesTable BuildTable(int[] replicas, int others)
+    {
+        List<ServiceVirtualAddress> services =
+        [
+            new(Server, [.. replicas.Select(replica => IPAddress.Parse($"10.3.0.{replica}"))]),
+            .. Enumerable
+                .Range(1, others)
+                .Select(other => new ServiceVirtualAddress(IPAddress.Parse($"10.2.1.{other}"), [Client])),
+        ];
+        var addresses = new ServiceVirtualAddresses(
+            services,
+            [.. services.Select(service => ($"{ClientSubnet}", service.Address))]
+        );
+        return NftablesScriptBuilder.Build(Table, Ruleset with { Virtual = addresses }, ["node"]);
+    }
+
     private static MeshFirewallRules CreateMesh(IPNetwork own, IPNetwork other) =>
         new(
             new MeshConfig(own, ["10.4.0.0/28"], IsEncrypted: false, [CreateNode(other), CreateNode(OtherSubnet)]),
@@ -139,7 +217,7 @@ public sealed class RuleReplacementTests
     private static MeshNode CreateNode(IPNetwork range) => new(default, "other", "192.0.2.2", $"{range}");
 
     private static string BuildScript(DesiredNftablesRuleset desired) =>
-        NftablesScriptBuilder.Write(Table, desired, ["node"]);
+        NftablesScriptBuilder.Build(Table, desired, ["node"]).FormatReplacement();
 
     private static async Task AssertAllForwardedAsync(DesiredNftablesRuleset desired, string expected = "")
     {
@@ -148,15 +226,17 @@ public sealed class RuleReplacementTests
     }
 
     /// <param name="expected">An nftables match. Other packets do not count as forwarded.</param>
+    /// <param name="changes">Two scripts to apply in turn. By default, the rules replace themselves.</param>
     private static async Task<(int Sent, int Forwarded)> CountAsync(
         string rules,
         string destination,
-        string expected = ""
+        string expected = "",
+        params string[] changes
     )
     {
         var output = await HostTool.RunAsync(
             TestContext.Current.CancellationToken,
-            ["unshare", "--net", "bash", "-ec", Script, "bash", rules, destination, expected]
+            ["unshare", "--net", "bash", "-ec", Script, "bash", rules, destination, expected, .. changes]
         );
         var counts = output.Split(' ').Select(count => int.Parse(count, CultureInfo.InvariantCulture)).ToList();
         return (counts[0], counts[1]);

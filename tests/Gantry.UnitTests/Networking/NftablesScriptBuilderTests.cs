@@ -45,11 +45,13 @@ public sealed class NftablesScriptBuilderTests
             new([IPAddress.Parse("10.1.0.3")], ["back"]),
         ];
 
-        var script = NftablesScriptBuilder.Write(
-            "gantry_x",
-            new DesiredNftablesRuleset([], []) { Closed = InternalNetworkSubnets.Build(networks, clients) },
-            []
-        );
+        var script = NftablesScriptBuilder
+            .Build(
+                "gantry_x",
+                new DesiredNftablesRuleset([], []) { Closed = InternalNetworkSubnets.Build(networks, clients) },
+                []
+            )
+            .FormatReplacement();
 
         var rules = script.Split('\n', StringSplitOptions.TrimEntries);
         Assert.Equal(exits, rules.Where(rule => rule.EndsWith(" accept", StringComparison.Ordinal)));
@@ -77,14 +79,13 @@ public sealed class NftablesScriptBuilderTests
         };
 
         var rules = NftablesScriptBuilder
-            .Write("gantry_x", desired, [])
+            .Build("gantry_x", desired, [])
+            .FormatReplacement()
             .Split('\n')
             .Where(rule => !rule.Contains("map ", StringComparison.Ordinal));
 
-        Assert.Contains(rules, rule =>
-            rule.Contains("ip daddr 10.255.0.1 ", StringComparison.Ordinal)
-            && rule.EndsWith("dnat to 10.1.0.2", StringComparison.Ordinal)
-        );
+        Assert.Contains("    ip daddr 10.255.0.1 goto to_10_255_0_1", rules);
+        Assert.EndsWith("dnat to 10.1.0.2", rules.SkipWhile(rule => rule != "  chain to_10_255_0_1 {").ElementAt(1));
     }
 
     [Fact]
@@ -95,7 +96,7 @@ public sealed class NftablesScriptBuilderTests
             delete table ip gantry_x
             table ip gantry_x {
               set bridges {
-                type ifname
+                type ifname;
                 elements = { "br-a", "br-b" }
               }
               chain guard {
@@ -103,13 +104,23 @@ public sealed class NftablesScriptBuilderTests
                 iifname @bridges ip daddr 127.0.0.0/8 drop
                 iifname @bridges ip saddr 127.0.0.0/8 drop
               }
+              chain tcp_8080_127_0_0_1 {
+              }
+              chain tcp_8080 {
+                meta l4proto tcp ct mark set ct mark or 0x10000000 dnat ip to numgen inc mod 2 map { 0 : 10.1.0.2 . 80, 1 : 10.1.0.3 . 80 }
+                meta l4proto tcp ct mark set ct mark or 0x10000000 dnat ip to 10.1.0.2:80
+              }
+              chain udp_5353 {
+                meta l4proto udp ct mark set ct mark or 0x10000000 dnat ip to 10.1.0.4:53
+              }
+              chain udp_9000 {
+              }
               chain ports {
                 ip daddr & 255.255.255.128 == { 10.1.0.0, 10.2.0.0 } meta l4proto { tcp, udp } th dport 53 return
-                ip daddr 127.0.0.1 tcp dport 8080 return
-                tcp dport 8080 ct mark set ct mark or 0x10000000 dnat ip to numgen inc mod 2 map { 0 : 10.1.0.2 . 80, 1 : 10.1.0.3 . 80 }
-                tcp dport 8080 ct mark set ct mark or 0x10000000 dnat ip to 10.1.0.2:80
-                udp dport 5353 ct mark set ct mark or 0x10000000 dnat ip to 10.1.0.4:53
-                udp dport 9000 return
+                ip daddr 127.0.0.1 tcp dport 8080 goto tcp_8080_127_0_0_1
+                tcp dport 8080 goto tcp_8080
+                udp dport 5353 goto udp_5353
+                udp dport 9000 goto udp_9000
               }
               chain prerouting {
                 type nat hook prerouting priority -110; policy accept;
@@ -142,6 +153,26 @@ public sealed class NftablesScriptBuilderTests
     }
 
     [Fact]
+    public void A_changed_replica_changes_only_the_chain_of_its_port()
+    {
+        var before = NftablesScriptBuilder.Build("gantry_x", new([Web, Names, Idle], []), []);
+        var after = NftablesScriptBuilder.Build(
+            "gantry_x",
+            new([Web with { Backends = [Web.Backends[0]] }, Names, Idle], []),
+            []
+        );
+
+        Assert.Equal(
+            """
+            flush chain ip gantry_x tcp_8080
+            add rule ip gantry_x tcp_8080 meta l4proto tcp ct mark set ct mark or 0x10000000 dnat ip to 10.1.0.3:80
+
+            """,
+            after.FormatChanges(before)
+        );
+    }
+
+    [Fact]
     public void The_order_of_routes_backends_and_bridges_does_not_matter() =>
         Assert.Equal(
             Write(["br-a", "br-b"], Web, Idle),
@@ -152,7 +183,7 @@ public sealed class NftablesScriptBuilderTests
     public void A_set_without_elements_is_legal() =>
         Assert.DoesNotContain(
             "elements",
-            NftablesScriptBuilder.Write("gantry_x", new DesiredNftablesRuleset([], []), []),
+            NftablesScriptBuilder.Build("gantry_x", new DesiredNftablesRuleset([], []), []).FormatReplacement(),
             StringComparison.Ordinal
         );
 
@@ -181,18 +212,20 @@ public sealed class NftablesScriptBuilderTests
             Route(null, 5002, PortProtocol.Sctp)
         );
 
-        Assert.Contains("    sctp dport 5000 ct mark set ct mark or ", script, StringComparison.Ordinal);
+        Assert.Contains("    sctp dport 5000 goto sctp_5000\n", script, StringComparison.Ordinal);
         Assert.Contains("dnat ip to 10.1.0.2:5001\n", script, StringComparison.Ordinal);
-        Assert.Contains("    sctp dport 5002 return\n", script, StringComparison.Ordinal);
+        Assert.Contains("  chain sctp_5002 {\n  }\n", script, StringComparison.Ordinal);
         Assert.Contains("    ct state new sctp dport 5002 reject\n", script, StringComparison.Ordinal);
     }
 
     private static string Write(IReadOnlyList<string> bridges, params PortRoute[] routes) =>
-        NftablesScriptBuilder.Write(
-            "gantry_x",
-            new DesiredNftablesRuleset(routes, [IPNetwork.Parse("10.2.0.0/25"), IPNetwork.Parse("10.1.0.0/25")]),
-            bridges
-        );
+        NftablesScriptBuilder
+            .Build(
+                "gantry_x",
+                new DesiredNftablesRuleset(routes, [IPNetwork.Parse("10.2.0.0/25"), IPNetwork.Parse("10.1.0.0/25")]),
+                bridges
+            )
+            .FormatReplacement();
 
     /// <summary>moby#35321.</summary>
     [Fact]
@@ -208,19 +241,22 @@ public sealed class NftablesScriptBuilderTests
         ];
 
         var rules = NftablesScriptBuilder
-            .Write("gantry_x", new DesiredNftablesRuleset(routes, []), [])
+            .Build("gantry_x", new DesiredNftablesRuleset(routes, []), [])
+            .FormatReplacement()
             .Split('\n', StringSplitOptions.TrimEntries);
 
         string[] expected =
         [
-            "udp dport 10000-20000 ct mark set ct mark or 0x10000000 dnat ip to numgen inc mod 2 map { 0 : 10.1.0.2, 1 : 10.1.0.3 }",
-            "udp dport 10000-20000 ct mark set ct mark or 0x10000000 dnat ip to 10.1.0.2",
-            "udp dport 20001 ct mark set ct mark or 0x10000000 dnat ip to numgen inc mod 2 map { 0 : 10.1.0.2 . 80, 1 : 10.1.0.3 . 80 }",
-            "udp dport 20001 ct mark set ct mark or 0x10000000 dnat ip to 10.1.0.2:80",
-            "udp dport 30000-30099 return",
+            "meta l4proto udp ct mark set ct mark or 0x10000000 dnat ip to numgen inc mod 2 map { 0 : 10.1.0.2, 1 : 10.1.0.3 }",
+            "meta l4proto udp ct mark set ct mark or 0x10000000 dnat ip to 10.1.0.2",
+            "meta l4proto udp ct mark set ct mark or 0x10000000 dnat ip to numgen inc mod 2 map { 0 : 10.1.0.2 . 80, 1 : 10.1.0.3 . 80 }",
+            "meta l4proto udp ct mark set ct mark or 0x10000000 dnat ip to 10.1.0.2:80",
+            "udp dport 10000-20000 goto udp_10000",
+            "udp dport 20001 goto udp_20001",
+            "udp dport 30000-30099 goto udp_30000",
             "ct state new udp dport 30000-30099 reject",
         ];
-        Assert.Equal(expected, rules.Where(rule => rule.Contains("udp dport", StringComparison.Ordinal)));
+        Assert.Equal(expected, rules.Where(rule => rule.Contains("udp ", StringComparison.Ordinal)));
     }
 
     private static PortRoute Route(string? hostIp, int port, PortProtocol protocol, params string[] backends) =>

@@ -38,7 +38,7 @@ public sealed class PortRouteMappingResultTests
 
         Assert.Equal(81, Assert.Single(result.Routes.Routes).Port);
         Assert.Contains(problem, Assert.Single(result.Problems));
-        NftablesScriptBuilder.Write("gantry_test", result.Routes, []);
+        NftablesScriptBuilder.Build("gantry_test", result.Routes, []).FormatReplacement();
     }
 
     [Fact]

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text;
 using Gantry.Model.Networks;
 using Gantry.Wire;
 using Gantry.Worker.Dns;
@@ -61,51 +60,41 @@ internal sealed record MeshFirewallRules(
     }
 
     /// <param name="mark">Sets the connection mark with which connections pass the engine's own rules.</param>
-    public void Write(StringBuilder script, string mark)
+    public void AddTo(NftablesTable table, string mark)
     {
         List<IPNetwork> own = [Plan.Own, .. Plan.OwnBlocks.Select(IPNetwork.Parse)];
         var fromOwn = SubnetMatchBuilder.MatchAny("ip saddr", own).ToList();
         var toOwn = SubnetMatchBuilder.MatchAny("ip daddr", own).ToList();
-        var nodes = string.Join(
-            ", ",
-            Plan.Others.Select(n => NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(n.Range)))
+        var nodes = Plan.Others.Select(node => $"{NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(node.Range))}");
+        table.AddSet("node_addresses", "ipv4_addr", nodes);
+        IptablesForwardRules.AddMarkChains(table, toOwn);
+        table.AddBaseChain(
+            "spoof",
+            "filter hook prerouting priority -150",
+            FormatRules(fromOwn, "iifname @bridges ct direction original fib saddr . iif oif missing drop")
         );
-        AppendLine(
-            script,
-            $$"""
-              set node_addresses {
-                type ipv4_addr
-                elements = { {{nodes}} }
-              }
-            {{IptablesForwardRules.FormatMarkChains(toOwn)}}
-              chain spoof {
-                type filter hook prerouting priority -150; policy accept;
-                {{FormatRules(fromOwn, "iifname @bridges ct direction original fib saddr . iif oif missing drop")}}
-              }
-              chain forward {
-                type filter hook forward priority -10; policy accept;
-                oifname "{{Interface}}" tcp flags & (syn|rst) == syn tcp option maxseg size set rt mtu
-                ct state related accept
-                ct direction reply accept
-                ct status dnat accept
-                {{FormatRules(toOwn, "goto inbound")}}
-                {{FormatRules(MatchOtherNodes(), "goto mesh_outbound")}}
-              }
-              chain mesh_outbound {
-                {{FormatRules(fromOwn, $"{mark} accept")}}
-                drop
-              }
-              chain mesh_sources {
-                {{JoinLines(BuildSourceRules())}}
-                {{FormatRules(fromOwn, "snat to ip saddr")}}
-              }
-              chain inbound {
-                {{FormatRules(SubnetMatchBuilder.MatchAnyPair(Refused), "ct state new reject")}}
-                {{FormatRules(SubnetMatchBuilder.MatchAnyPair(Allowed), $"{mark} accept")}}
-                ip saddr @node_addresses {{mark}} accept
-                drop
-              }
-            """
+        table.AddBaseChain(
+            "forward",
+            "filter hook forward priority -10",
+            [
+                $"oifname \"{Interface}\" tcp flags & (syn|rst) == syn tcp option maxseg size set rt mtu",
+                "ct state related accept",
+                "ct direction reply accept",
+                "ct status dnat accept",
+                .. FormatRules(toOwn, "goto inbound"),
+                .. FormatRules(MatchOtherNodes(), "goto mesh_outbound"),
+            ]
+        );
+        table.AddChain("mesh_outbound", [.. FormatRules(fromOwn, $"{mark} accept"), "drop"]);
+        table.AddChain("mesh_sources", [.. BuildSourceRules(), .. FormatRules(fromOwn, "snat to ip saddr")]);
+        table.AddChain(
+            "inbound",
+            [
+                .. FormatRules(SubnetMatchBuilder.MatchAnyPair(Refused), "ct state new reject"),
+                .. FormatRules(SubnetMatchBuilder.MatchAnyPair(Allowed), $"{mark} accept"),
+                $"ip saddr @node_addresses {mark} accept",
+                "drop",
+            ]
         );
     }
 
@@ -113,16 +102,16 @@ internal sealed record MeshFirewallRules(
     /// Rules of the chain that runs before the engine masquerades: between nodes, containers keep their addresses.
     /// </summary>
     /// <param name="isPublished">Matches connections to published ports.</param>
-    public void WriteSources(StringBuilder script, string isPublished)
+    public IEnumerable<string> BuildSourceNatRules(string isPublished)
     {
         foreach (var match in MatchOtherNodes())
         {
             // The answer must come back here, where the connection was translated.
-            AppendLine(script, $"    {isPublished} {match} snat to {Plan.Address}");
-            AppendLine(script, $"    {match} jump mesh_sources");
+            yield return $"{isPublished} {match} snat to {Plan.Address}";
+            yield return $"{match} jump mesh_sources";
 
             // Matches the node's own processes: any other traffic to other nodes was dropped earlier.
-            AppendLine(script, $"    {match} snat to {Plan.Address}");
+            yield return $"{match} snat to {Plan.Address}";
         }
     }
 
@@ -135,10 +124,6 @@ internal sealed record MeshFirewallRules(
             .SelectMany(SubnetMatchBuilder.MatchAnyPair, (pairs, match) => $"{match} snat to {pairs.Key}")
             .Order(StringComparer.Ordinal);
 
-    private static string FormatRules(IEnumerable<string> matches, string action) =>
-        JoinLines(matches.Select(match => $"{match} {action}"));
-
-    private static string JoinLines(IEnumerable<string> rules) => string.Join("\n    ", rules);
-
-    private static void AppendLine(StringBuilder script, string line) => script.Append(line).Append('\n');
+    private static IEnumerable<string> FormatRules(IEnumerable<string> matches, string action) =>
+        matches.Select(match => $"{match} {action}");
 }
