@@ -99,31 +99,29 @@ public sealed record AssignedNetwork(
     /// <summary>Returns the update for a worker that knows the network as it was before.</summary>
     public AssignedNetwork DiffFrom(AssignedNetwork before)
     {
-        var next = ReferenceEquals(Parts, before.Parts)
-            ? this with
-            {
-                Parts = [],
-                GoneParts = [],
-            }
-            : this with
+        var update = ToEmptyUpdate();
+        if (!ReferenceEquals(Parts, before.Parts))
+            update = update with
             {
                 Parts = [.. Parts.Except(before.Parts)],
                 GoneParts = [.. before.Parts.Except(Parts)],
             };
-        if (before.Services is not { } known || Services is not { } services)
-            return next;
-        return ReferenceEquals(services, known)
-            ? next with
-            {
-                Services = null,
-            }
-            : next with
-            {
-                Services = [.. services.Except(known)],
-                GoneServices =
-                [
-                    .. known.ExceptBy(services.Select(s => s.FullName), s => s.FullName).Select(s => s.FullName),
-                ],
-            };
+        if (Services is null || ReferenceEquals(Services, before.Services))
+            return update;
+        if (before.Services is not { } known)
+            return update with { Services = Services };
+
+        var gone = known.Select(service => service.FullName).Except(Services.Select(service => service.FullName));
+        return update with { Services = [.. Services.Except(known)], GoneServices = [.. gone] };
     }
+
+    /// <summary>Returns the update for a worker that knows all services and parts of the network.</summary>
+    public AssignedNetwork ToEmptyUpdate() =>
+        this with
+        {
+            Services = null,
+            GoneServices = null,
+            Parts = [],
+            GoneParts = [],
+        };
 }

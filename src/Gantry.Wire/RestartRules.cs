@@ -22,14 +22,4 @@ public sealed record RestartRules
 
     /// <summary>After a boot, the node's tasks of these services start first. Null: none.</summary>
     public IReadOnlyList<Dependency>? DependsOn { get; init; }
-
-    public static bool AreEqual(RestartRules? one, RestartRules? other) =>
-        one == other
-        || (
-            one is not null
-            && other is not null
-            && one with { OwnedFolders = other.OwnedFolders, ServedPorts = other.ServedPorts } == other
-            && (one.OwnedFolders ?? []).SequenceEqual(other.OwnedFolders ?? [])
-            && (one.ServedPorts ?? []).SequenceEqual(other.ServedPorts ?? [])
-        );
 }

@@ -20,6 +20,7 @@ internal sealed class AssignmentUpdateBuilder(
 )
 {
     private readonly AppliedRevisionTracker _applied = new();
+    private readonly AssignmentCodec _codec = new();
 
     // The revision at which each task's stop was first sent to the node.
     private readonly Dictionary<TaskId, long> _stopping = [];
@@ -29,6 +30,18 @@ internal sealed class AssignmentUpdateBuilder(
     private long _version;
     private int _reserved;
     private volatile bool _wantsInventory;
+    private volatile SentManagers? _managers;
+
+    /// <summary>Null if the worker has not sent its <c>hello</c> to this manager.</summary>
+    public WorkerRegistration? Registration
+    {
+        get;
+        init
+        {
+            field = value;
+            _managers = value?.Managers is { } managers ? new SentManagers(managers, Revision: null) : null;
+        }
+    }
 
     /// <summary>Completes when the postponed DNS updates may be sent; null when none are postponed.</summary>
     public Task? NamesDue { get; private set; }
@@ -39,7 +52,7 @@ internal sealed class AssignmentUpdateBuilder(
         && shared.State.Find(node) is not null
         && _wantsInventory == shared.State.Settings.IsRestoring
         && lastSent.IsUpToDate(shared, node)
-        && (NamesDue is { IsCompleted: false } || lastSent.HasSameDnsNames(shared))
+        && (NamesDue is { IsCompleted: false } || lastSent.HasSameDnsNames(shared, node))
         && !(IsAnnouncing && lastSent.Tasks.Values.Any(t => t.IsAnnounced && IsEverywhere(t.Id)));
 
     /// <summary>Whether the node is waiting for other nodes to stop routing to one of its tasks.</summary>
@@ -56,19 +69,36 @@ internal sealed class AssignmentUpdateBuilder(
             _lastSent is { } lastSent
             && NamesDue is null
             && lastSent.IsUpToDate(shared, node)
-            && lastSent.HasSameDnsNames(shared)
+            && lastSent.HasSameDnsNames(shared, node)
             && _applied.IsUpToDate
         );
 
+    /// <summary>Whether the node has stored the address of this manager.</summary>
+    public bool KnowsManager(string address) =>
+        _managers is { } sent
+        && sent.Managers.Addresses.Contains(address)
+        && (sent.Revision is not { } revision || _applied.HasApplied(revision));
+
     /// <summary>Like <see cref="BuildNext"/>, but holds back all assignments until a restore is confirmed.</summary>
+    /// <exception cref="WorkerConnectionException">The node was removed, or needs a new session to learn the managers.</exception>
     public ManagerToWorkerMessage? BuildNextMessage(ClusterWideAssignments shared, CancellationToken ct)
     {
         var settings = shared.State.Settings;
         if (_wantsInventory != settings.IsRestoring)
             return new ManagerToWorkerMessage(WantsInventory: _wantsInventory = settings.IsRestoring);
-        return settings.Restore is not { ConfirmedAt: null } && BuildNext(shared, ct) is { } next
-            ? new ManagerToWorkerMessage(next with { Revision = shared.State.Revision.Number })
-            : null;
+
+        var isHeldBack = settings.Restore is { ConfirmedAt: null };
+        var readsDeltas = Registration?.Hello.ReadsDeltas == true;
+        var hasOtherManagers = _managers?.Managers.IsSameAs(shared.GetManagers(node)) == false;
+        if (hasOtherManagers && (isHeldBack || !readsDeltas))
+            throw new WorkerConnectionException("The managers of the cluster have changed.");
+        if (isHeldBack || BuildNext(shared, ct) is not { } next)
+            return null;
+
+        next = next with { Revision = shared.State.Revision.Number };
+        if (hasOtherManagers)
+            _managers = new SentManagers(shared.GetManagers(node), next.Revision);
+        return new ManagerToWorkerMessage(readsDeltas ? _codec.Encode(next) : next);
     }
 
     /// <returns>
@@ -82,8 +112,9 @@ internal sealed class AssignmentUpdateBuilder(
         if (IsUpToDate(shared))
             return null;
 
-        var (lastSent, term) = (_lastSent, shared.State.Revision.Epoch);
-        var current = NodeAssignments.Build(shared, node);
+        var lastSent = _lastSent;
+        var term = shared.State.Revision.Epoch;
+        var current = NodeAssignments.Build(shared, node, lastSent);
         if (!TryAcquireSendSlot(current.CountChangedAddresses(lastSent), ct))
             current = current.WithDnsNames(lastSent);
         current = MarkAnnouncedTasks(current, shared.State.Revision.Number);
@@ -126,33 +157,16 @@ internal sealed class AssignmentUpdateBuilder(
         var wait = throttle.ReserveDelay(replicas - _reserved);
         if (NamesDue is null && wait > TimeSpan.Zero)
         {
-            (NamesDue, _reserved) = (Task.Delay(wait, time, ct), replicas);
+            NamesDue = Task.Delay(wait, time, ct);
+            _reserved = replicas;
             return false;
         }
 
-        (NamesDue, _reserved) = (null, 0);
+        NamesDue = null;
+        _reserved = 0;
         return true;
     }
-}
 
-/// <summary>
-/// The tables of a snapshot, other than tasks, that assignments are built from. Two frames are equal when none of the
-/// tables changed.
-/// </summary>
-internal sealed record AssignmentInputs(
-    object Services,
-    object Revisions,
-    object Networks,
-    object Volumes,
-    bool SecretsOnDisk
-)
-{
-    public static AssignmentInputs FromSnapshot(Snapshot state) =>
-        new(
-            state.Tables.Services,
-            state.Tables.ServiceRevisions,
-            state.Tables.Networks,
-            state.Tables.Volumes,
-            state.Settings.SecretsOnDisk
-        );
+    /// <param name="Revision">That of the assignments with them; null if the worker stored them before it asked for any.</param>
+    private sealed record SentManagers(AssignedManagers Managers, long? Revision);
 }

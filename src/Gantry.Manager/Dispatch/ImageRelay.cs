@@ -49,7 +49,7 @@ internal sealed partial class ImageRelay(StateStore store, BlobStore blobs, Time
                 return;
             }
 
-            if (!NodeAssignments.NeedsImage(store.Current, node, request.Image))
+            if (!NodeNeeds.NeedsImage(store.Current, node, request.Image))
             {
                 // A compromised node must not get the images of all others.
                 await receiver.WriteMessageAsync(

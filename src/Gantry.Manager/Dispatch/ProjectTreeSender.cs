@@ -55,7 +55,7 @@ internal sealed class ProjectTreeSender(Snapshot state, BlobStore blobs, Stream 
         return state
             .GetTasksOnNode(node)
             .Where(task => task.HoldsResources && task.Stack == stack)
-            .SelectMany(task => NodeAssignments.CreateTask(state, task)?.Container.Mounts ?? [])
+            .SelectMany(task => AssignedTaskMapper.CreateTask(state, task)?.Container.Mounts ?? [])
             .Any(mount => mount.Tree == digest || volumes.Contains(mount.Source));
     }
 }

@@ -17,9 +17,6 @@ internal sealed class WorkerConnection : IDisposable
 
     public AssignmentUpdateBuilder Feed { get; }
 
-    /// <summary>Null if the worker has not sent its <c>hello</c> to this manager.</summary>
-    public AnnouncedManagers? Announced { get; init; }
-
     /// <summary>
     /// Cancelled when the connection has ended: a newer connection of the same node replaced it, its reader is gone,
     /// or the node is down.

@@ -6,7 +6,6 @@ using Gantry.Manager.Crypto;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
-using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
@@ -48,9 +47,8 @@ internal sealed class WorkerSessions(
     private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(3);
 
     private readonly ConcurrentDictionary<NodeId, WorkerConnection> _connections = new();
-    private readonly ConcurrentDictionary<NodeId, WorkerHello> _registered = new();
+    private readonly ConcurrentDictionary<NodeId, WorkerRegistration> _registered = new();
     private readonly ChangeSignal _connected = new();
-    private readonly ConcurrentDictionary<NodeId, AnnouncedManagers> _announced = new();
     private readonly SetBackDetector _setBack = new(store, time);
     private readonly DnsUpdateThrottle _throttle = new(time);
     private readonly Lock _sharingLock = new();
@@ -82,12 +80,12 @@ internal sealed class WorkerSessions(
         // have a heartbeat by the time that it is stored as ready.
         if (store.Current.Find(hello.NodeId) is { } known && !ServingTaskSelector.IsSilent(known))
             heartbeats.RecordHeartbeat(hello.NodeId);
-        _registered[hello.NodeId] = hello;
+        _registered[hello.NodeId] = new WorkerRegistration(hello);
         var node = await nodeUpdater.RegisterAsync(hello, ct);
         heartbeats.RecordStart(hello.NodeId);
         var state = store.Current;
-        var (addresses, promotion) = (managers(), FindPromotion(node.Id));
-        _announced[node.Id] = new AnnouncedManagers(addresses.ToHashSet(), promotion);
+        var announced = GetSharedAssignments().GetManagers(node.Id);
+        _registered[node.Id] = new WorkerRegistration(hello, announced);
         return new WorkerHelloResponse(
             Math.Min(hello.MaxVersion, WorkerProtocolVersion.Newest),
             state.Settings.ClusterId.ToString(),
@@ -96,8 +94,8 @@ internal sealed class WorkerSessions(
         )
         {
             HeartbeatEvery = heartbeats.RecordHeartbeat(hello.NodeId, state.Settings.Liveness),
-            Managers = addresses,
-            IsPromoted = promotion is not null,
+            Managers = announced.Addresses,
+            IsPromoted = announced.IsPromoted,
             Authorities = authority.CertificatePem,
         };
     }
@@ -112,10 +110,12 @@ internal sealed class WorkerSessions(
     )
     {
         _setBack.RecordSession(node);
-        using var connection = new WorkerConnection(new AssignmentUpdateBuilder(node, _throttle, time, IsEverywhere))
-        {
-            Announced = _announced.GetValueOrDefault(node),
-        };
+        using var connection = new WorkerConnection(
+            new AssignmentUpdateBuilder(node, _throttle, time, IsEverywhere)
+            {
+                Registration = _registered.GetValueOrDefault(node),
+            }
+        );
         _connections.AddOrUpdate(node, connection, (_, before) =>
         {
             before.End();
@@ -166,8 +166,6 @@ internal sealed class WorkerSessions(
             );
         if (heartbeat.IsStopping)
             heartbeats.RecordStop(node);
-        else
-            ThrowIfManagersChanged(node);
         if (_connections.TryGetValue(node, out var connection))
         {
             // Other sessions may be waiting for this acknowledgement. This session also rechecks at each heartbeat, in
@@ -204,7 +202,7 @@ internal sealed class WorkerSessions(
         string? stack,
         CancellationToken ct
     ) =>
-        NodeAssignments.NeedsRegistry(store.Current, node, registryHost, stack)
+        NodeNeeds.NeedsRegistry(store.Current, node, registryHost, stack)
             ? Task.FromResult(openLogin(registryHost, stack))
             : throw new WorkerConnectionException(
                 $"Node {node} requested the login for {registryHost}, but none of its tasks uses an image from there."
@@ -229,7 +227,7 @@ internal sealed class WorkerSessions(
     {
         var state = store.Current;
         if (
-            !NodeAssignments.Uses(state, node, kind, name, version)
+            !NodeNeeds.Uses(state, node, kind, name, version)
             && !GetSharedAssignments().Ingress.Needs(node, kind, name, version)
         )
             throw new WorkerConnectionException(
@@ -298,11 +296,10 @@ internal sealed class WorkerSessions(
     }
 
     /// <summary>Finds a node that is in contact, but has not stored the address of this manager yet.</summary>
-    /// <remarks>A worker stores the addresses before it asks for its assignments.</remarks>
     public Node? FindUnawareNode(string manager) =>
         store.Current.Nodes.FirstOrDefault(node =>
             node is { State: NodeState.Ready or NodeState.EngineDown, HasNoWorker: false }
-            && _connections.GetValueOrDefault(node.Id)?.Announced?.Addresses.Contains(manager) is not true
+            && _connections.GetValueOrDefault(node.Id)?.Feed.KnowsManager(manager) is not true
         );
 
     // A node stays ready while its worker connects again, after a change of the leader or a broken connection.
@@ -310,7 +307,7 @@ internal sealed class WorkerSessions(
     {
         using var timeoutCts = new CancellationTokenSource(StreamOpenTimeout, time);
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
-        for (var connected = _connected.Next; !IsConnected(); connected = _connected.Next)
+        for (var connected = _connected.Next; !_connections.ContainsKey(node); connected = _connected.Next)
         {
             var away = store.WaitUntilAsync(state => state.Find(node) is not { State: NodeState.Ready }, waiting.Token);
             if (await Task.WhenAny(away, connected) == away)
@@ -319,27 +316,7 @@ internal sealed class WorkerSessions(
 
         await waiting.CancelAsync();
         ct.ThrowIfCancellationRequested();
-
-        // The next heartbeat ends a session with outdated managers, and would cut the stream off.
-        bool IsConnected() =>
-            _connections.TryGetValue(node, out var connection) && !IsOutdated(node, connection.Announced);
     }
-
-    // Workers learn the managers at the start of a session.
-    private void ThrowIfManagersChanged(NodeId node)
-    {
-        if (!IsOutdated(node, _announced.GetValueOrDefault(node)))
-            return;
-        heartbeats.RecordHeartbeat(node);
-        throw new WorkerConnectionException("The managers of the cluster have changed.");
-    }
-
-    private bool IsOutdated(NodeId node, AnnouncedManagers? announced) =>
-        announced is not null
-        && (announced.Promotion != FindPromotion(node) || !announced.Addresses.SetEquals(managers()));
-
-    private string? FindPromotion(NodeId node) =>
-        store.Current.FindMember(node) is { Phase: ManagerPhase.Joining } member ? member.Id : null;
 
     /// <summary>
     /// Whether the worker that holds the node's connection still responds. A killed worker's connection is closed, but
@@ -370,7 +347,7 @@ internal sealed class WorkerSessions(
         if (!CloneRules.IsRefused(node, hello))
         {
             if (
-                !CloneRules.IsAnotherProcess(_registered.GetValueOrDefault(node.Id), hello)
+                !CloneRules.IsAnotherProcess(_registered.GetValueOrDefault(node.Id)?.Hello, hello)
                 || !await IsThereAsync(node.Id, ct)
             )
                 return;
@@ -408,7 +385,9 @@ internal sealed class WorkerSessions(
         lock (_sharingLock)
         {
             var state = store.Current;
-            return _shared?.State == state ? _shared : _shared = ClusterWideAssignments.Build(state, _shared);
+            return _shared?.State == state
+                ? _shared
+                : _shared = ClusterWideAssignments.Build(state, _shared, managers());
         }
     }
 
@@ -420,7 +399,6 @@ internal sealed class WorkerSessions(
     {
         try
         {
-            AssignmentInputs? seenInputs = null;
             var seenState = store.Current;
             for (var seenRevision = ClusterRevision.None; ; )
             {
@@ -445,14 +423,13 @@ internal sealed class WorkerSessions(
 
                 seenState = shared.State;
 
-                // A change of one service rebuilds the tables of all. The pause lets a burst of deploys share a rebuild.
-                if (shared.Inputs != seenInputs)
+                // A change of one service rebuilds the tasks of its stack. The pause lets a burst of changes share that work.
+                if (shared.Changes.Stacks.Count > 0)
                     await Task.Delay(
                         TimeSpan.FromTicks(Math.Min(PausePerBuildTime * buildTime.Ticks, MaxBuildPause.Ticks)),
                         time,
                         CancellationToken.None
                     );
-                seenInputs = shared.Inputs;
             }
         }
         finally

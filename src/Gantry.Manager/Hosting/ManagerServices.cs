@@ -81,7 +81,7 @@ internal static class ManagerServices
             .AddSingleton<NodeHeartbeatTracker>()
             .AddSingleton<NodeResourceUsageCache>()
             .AddSingleton<ImageRelay>()
-            .AddSingleton<Func<Snapshot, ServiceTask, AssignedTask?>>(NodeAssignments.CreateTask)
+            .AddSingleton<Func<Snapshot, ServiceTask, AssignedTask?>>(AssignedTaskMapper.CreateTask)
             .AddSingleton(provider => new WorkerSessions(
                 options.Store,
                 provider.GetRequiredService<TaskStatusInbox>(),

@@ -1,3 +1,5 @@
+using Gantry.Wire;
+
 namespace Gantry.Manager.State;
 
 /// <summary>
@@ -10,5 +12,18 @@ internal static class ListInterner
         /// <returns>The previous list if both are equal.</returns>
         public IReadOnlyList<T> ReuseIfEqual(IReadOnlyList<T>? before) =>
             before is not null && current.SequenceEqual(before) ? before : current;
+
+        /// <summary>Like <see cref="ReuseIfEqual"/>, for records that contain lists. Each unchanged item is reused too.</summary>
+        public IReadOnlyList<T> ReuseEqualItems(IReadOnlyList<T>? before)
+        {
+            if (before is null or [])
+                return current.ReuseIfEqual(before);
+
+            Dictionary<string, T> known = [];
+            foreach (var item in before)
+                known[JsonWithoutDefaults.Write(item)] = item;
+            var items = current.Select(item => known.GetValueOrDefault(JsonWithoutDefaults.Write(item), item)).ToList();
+            return items.ReuseIfEqual(before);
+        }
     }
 }

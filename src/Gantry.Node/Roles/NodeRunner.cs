@@ -23,11 +23,16 @@ internal sealed class NodeRunner(NodeRole command, ServerSettings settings, Node
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
+    private volatile ManagerHost? _host;
+
     /// <summary>The backup to restore before the start; null for a normal start.</summary>
     public RestoreSource? Backup { get; init; }
 
     /// <summary>The key of <see cref="Backup"/>; null for the one in the data directory.</summary>
     public RecoveryKey? RecoveryKey { get; init; }
+
+    /// <summary>The cluster's state if this node leads; otherwise null.</summary>
+    public Snapshot? State => _host?.Router.Term?.Store.Current;
 
     /// <summary>Returns when the node has stopped after a cancellation.</summary>
     /// <exception cref="NodeException">The node cannot start or continue.</exception>
@@ -78,7 +83,7 @@ internal sealed class NodeRunner(NodeRole command, ServerSettings settings, Node
 
     private async Task RunManagerAsync(NodeContext node, CancellationToken ct)
     {
-        await using var host = new ManagerHost(node);
+        await using var host = _host = new ManagerHost(node);
         while (!ct.IsCancellationRequested && IsManager(node))
         {
             node.Restorer.ThrowIfIncomplete();

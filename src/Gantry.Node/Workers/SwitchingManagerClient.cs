@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
@@ -12,7 +13,7 @@ namespace Gantry.Nodes.Workers;
 /// </summary>
 internal sealed class SwitchingManagerClient : IManagerClient
 {
-    private readonly ChangeSignal _registered = new();
+    private readonly ChangeSignal _promotionChanged = new();
     private volatile IManagerClient? _session;
     private volatile bool _isPromoted;
 
@@ -26,20 +27,29 @@ internal sealed class SwitchingManagerClient : IManagerClient
     {
         _session = Target;
         var response = await Session.RegisterAsync(hello, ct);
-        _isPromoted = response.IsPromoted;
-        _registered.Raise();
+        SetPromoted(response.IsPromoted);
         return response;
     }
 
-    /// <summary>Returns once the manager has said, at the start of the last session, that the node was promoted.</summary>
+    /// <summary>Returns once the last word of the manager is that the node was promoted.</summary>
     public async Task WaitForPromotionAsync(CancellationToken ct)
     {
-        for (var registered = _registered.Next; !_isPromoted; registered = _registered.Next)
-            await registered.WaitAsync(ct);
+        for (var changed = _promotionChanged.Next; !_isPromoted; changed = _promotionChanged.Next)
+            await changed.WaitAsync(ct);
     }
 
-    public IAsyncEnumerable<ManagerToWorkerMessage> ReceiveAsync(NodeId node, CancellationToken ct) =>
-        Session.ReceiveAsync(node, ct);
+    public async IAsyncEnumerable<ManagerToWorkerMessage> ReceiveAsync(
+        NodeId node,
+        [EnumeratorCancellation] CancellationToken ct
+    )
+    {
+        await foreach (var message in Session.ReceiveAsync(node, ct))
+        {
+            if (message.Assignments?.Managers is { } managers)
+                SetPromoted(managers.IsPromoted);
+            yield return message;
+        }
+    }
 
     public Task ReportAsync(TaskStatusReport report, CancellationToken ct) => Session.ReportAsync(report, ct);
 
@@ -71,4 +81,10 @@ internal sealed class SwitchingManagerClient : IManagerClient
 
     public Task<Stream> OpenImageStreamAsync(NodeId node, CancellationToken ct) =>
         Session.OpenImageStreamAsync(node, ct);
+
+    private void SetPromoted(bool isPromoted)
+    {
+        _isPromoted = isPromoted;
+        _promotionChanged.Raise();
+    }
 }

@@ -58,6 +58,7 @@ internal sealed partial class WorkerSession(
         stateFiles,
         time
     );
+    private readonly AssignmentCodec _codec = new();
     private IReadOnlyList<string> _volumesToRemove = [];
     private long _term;
     private long _version;
@@ -89,6 +90,7 @@ internal sealed partial class WorkerSession(
                     ForeignRanges = await statusCollector.GetForeignRangesAsync(stoppingToken),
                     Mesh = identity.Mesh,
                     Version = identity.Version,
+                    ReadsDeltas = true,
                     Followed = context.Followed
                         ?? await statusCollector.FindFollowedAsync(stateFiles.LoadRevision(), stoppingToken),
                 };
@@ -190,6 +192,7 @@ internal sealed partial class WorkerSession(
             throw new WorkerConnectionException(
                 $"Missed an assignment update: expected version {_version + 1}, received {assignments.Version}. All assignments will be sent again."
             );
+        assignments = _codec.Decode(assignments);
         (_term, _version) = (assignments.Term, assignments.Version);
         stateFiles.Save(context.Followed = new FollowedRevision(identity.Id, assignments.Term, assignments.Revision));
         var overall = _earlierVersions + _version;

@@ -8,6 +8,7 @@ using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Nodes;
+using Gantry.Testing;
 using Gantry.Testing.Cli;
 using Gantry.Testing.Engine;
 using Microsoft.Extensions.Logging;
@@ -26,6 +27,7 @@ internal sealed partial class TestCluster : IAsyncDisposable
 
     // In memory, as the files of secrets must be. Commits then do not wait for a disk either.
     private readonly DirectoryInfo _folder = Directory.CreateDirectory($"/dev/shm/gantry-{Path.GetRandomFileName()}");
+    private readonly IncrementalAssignmentChecker _assignments = new();
     private readonly List<TestNode> _nodes = [];
     private readonly ConcurrentQueue<string> _log = [];
     private readonly ConcurrentQueue<Exception> _crashes = [];
@@ -248,6 +250,8 @@ internal sealed partial class TestCluster : IAsyncDisposable
         Time.AdvanceUntilAsync(
             () =>
             {
+                if (_nodes.Select(node => node.State).LastOrDefault(state => state is not null) is { } state)
+                    _assignments.Check(state);
                 Stepped?.Invoke();
                 return isDone();
             },

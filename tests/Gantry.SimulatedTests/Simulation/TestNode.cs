@@ -37,6 +37,7 @@ internal sealed class TestNode : IAsyncDisposable
     private readonly string _root;
     private readonly IdGenerator _ids;
     private SimulatedProcess? _process;
+    private NodeRunner? _runner;
 
     /// <summary>Null while the machine is off.</summary>
     private SimulatedHostNetwork? _kernel;
@@ -103,6 +104,9 @@ internal sealed class TestNode : IAsyncDisposable
 
     public bool IsRunning => _process is { IsRunning: true };
 
+    /// <inheritdoc cref="NodeRunner.State"/>
+    public Snapshot? State => IsRunning ? _runner?.State : null;
+
     public bool IsDiskFull => _diskSpace.IsCancellationRequested;
 
     public bool IsRunningManager => IsRunning && File.Exists(Settings.SocketPath);
@@ -134,13 +138,12 @@ internal sealed class TestNode : IAsyncDisposable
         };
         var command = Settings.Join is null || JoinsAsManager ? NodeRole.Manager : NodeRole.Worker;
         var source = backup is null ? null : new RestoreSource(backup);
-        process.Start(
-            new NodeRunner(command, Settings, platform)
-            {
-                Backup = asCopy ? source?.AsCopy() : source,
-                RecoveryKey = key,
-            }
-        );
+        _runner = new NodeRunner(command, Settings, platform)
+        {
+            Backup = asCopy ? source?.AsCopy() : source,
+            RecoveryKey = key,
+        };
+        process.Start(_runner);
         await _cluster.AdvanceUntilAsync(() => process.IsReady || process.Exit.IsCompleted);
         if (process.Exit.IsCompleted)
             await WaitForExitAsync();

@@ -44,6 +44,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     private readonly IdGenerator _ids = IdGenerator.CreateSeeded(1);
     private readonly StateStore _store;
     private readonly ScenarioWorkers _workers;
+    private readonly IncrementalAssignmentChecker _assignments = new();
     private readonly ScenarioVolumes _volumes;
     private readonly HashSet<string> _silent = [];
     private ScenarioManager _manager;
@@ -469,6 +470,12 @@ internal sealed class ScenarioCluster : IAsyncDisposable
         }
     }
 
+    private void Observe()
+    {
+        _assignments.Check(_store.Current);
+        Seen?.Invoke(_store.Current);
+    }
+
     /// <summary>Runs reconcile rounds and workers until the state stops changing.</summary>
     private async Task SettleAsync(CancellationToken ct)
     {
@@ -477,10 +484,10 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             var before = _store.Current.Revision;
             await _manager.ListenAsync(_silent, ct);
             await _manager.Rounds.DecideAsync(ct);
-            Seen?.Invoke(_store.Current);
+            Observe();
             await _volumes.StepAsync(ct);
             await _workers.StepAsync(ct);
-            Seen?.Invoke(_store.Current);
+            Observe();
             if (_store.Current.Revision != before)
             {
                 // As in a real cluster, where no two rounds see the same time.
@@ -638,7 +645,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     private string Names()
     {
         var state = _store.Current;
-        var names = NetworkServiceAddresses.Build(state);
+        var names = ServiceRoutingTables.Build(state).Names;
         var lines = new StringBuilder();
         foreach (var service in state.Services.OrderBy(s => s.FullName, StringComparer.Ordinal))
         {

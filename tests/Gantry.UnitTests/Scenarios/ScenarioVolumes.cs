@@ -152,7 +152,7 @@ internal sealed class ScenarioVolumes(
             var task in store
                 .Current.GetTasksOnNode(node.Id)
                 .Where(t => t.HoldsResources)
-                .Select(t => NodeAssignments.CreateTask(store.Current, t))
+                .Select(t => AssignedTaskMapper.CreateTask(store.Current, t))
                 .OfType<AssignedTask>()
         )
         {

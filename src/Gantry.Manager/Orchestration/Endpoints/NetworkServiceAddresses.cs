@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Wire;
@@ -8,55 +9,128 @@ namespace Gantry.Manager.Orchestration.Endpoints;
 /// The healthy addresses of each service on each network, for one snapshot. Pure. Whatever is unchanged since the
 /// previous snapshot is the same object, so that updates for a thousand nodes only compare references.
 /// </summary>
-internal sealed class NetworkServiceAddresses
+internal sealed record NetworkServiceAddresses
 {
-    private readonly object _services;
-    private readonly DnsPublishedNodes _publishedNodes;
-    private readonly IReadOnlyDictionary<string, IReadOnlyList<ServiceOnNetwork>> _members;
-    private readonly Dictionary<ServiceId, ServiceTaskAddresses> _addresses = [];
-    private readonly Dictionary<string, IReadOnlyList<ServiceNetworkEndpoints>> _networks = new(StringComparer.Ordinal);
+    public static readonly NetworkServiceAddresses None = new();
 
-    private NetworkServiceAddresses(Snapshot state, NetworkServiceAddresses? before)
-    {
-        _services = state.Tables.Services;
-        _publishedNodes = DnsPublishedNodes.Build(state, before?._publishedNodes);
-        _members =
-            before is not null && ReferenceEquals(before._services, _services)
-                ? before._members
-                : ServiceOnNetwork.GroupByNetwork(state);
-        foreach (var (network, members) in _members)
-            _networks[network] = BuildEndpoints(state, network, members, before);
-    }
+    /// <summary>The networks whose endpoints differ from those of the previous snapshot.</summary>
+    public IReadOnlySet<string> ChangedNetworks { get; private init; } = new HashSet<string>();
 
-    /// <param name="before">The result for an earlier snapshot; null is slower but gives the same result.</param>
-    public static NetworkServiceAddresses Build(Snapshot state, NetworkServiceAddresses? before = null) =>
-        new(state, before);
+    private ImmutableDictionary<ServiceId, ServiceTaskAddresses> Addresses { get; init; } = [];
 
-    public DnsPublishedNodes Nodes => _publishedNodes;
+    private ImmutableDictionary<string, List<ServiceOnNetwork>> Members { get; init; } = [];
+
+    private ImmutableDictionary<string, IReadOnlyList<ServiceNetworkEndpoints>> Endpoints { get; init; } = [];
 
     /// <summary>The services on a network, given by its full name.</summary>
     public IReadOnlyList<ServiceNetworkEndpoints> GetEndpoints(string network) =>
-        _networks.GetValueOrDefault(network) ?? [];
+        Endpoints.GetValueOrDefault(network) ?? [];
 
-    private IReadOnlyList<ServiceNetworkEndpoints> BuildEndpoints(
-        Snapshot state,
-        string network,
-        IReadOnlyList<ServiceOnNetwork> members,
-        NetworkServiceAddresses? before
+    public NetworkServiceAddresses Update(SnapshotChanges changes, IReadOnlyDictionary<NodeId, PublishedNode> nodes)
+    {
+        var networks = ListAffectedNetworks(changes);
+        var next = this with
+        {
+            Addresses = UpdateAddresses(changes, nodes),
+            Members = UpdateMembers(changes, networks),
+        };
+        var endpoints = Endpoints.ToBuilder();
+        HashSet<string> changed = [];
+        foreach (var network in networks)
+        {
+            var known = GetEndpoints(network);
+            var current = next.BuildEndpoints(network, known);
+            if (ReferenceEquals(current, known))
+                continue;
+
+            changed.Add(network);
+            if (current.Count == 0)
+                endpoints.Remove(network);
+            else
+                endpoints[network] = current;
+        }
+
+        return next with
+        {
+            Endpoints = endpoints.ToImmutable(),
+            ChangedNetworks = changed,
+        };
+    }
+
+    private static HashSet<string> ListAffectedNetworks(SnapshotChanges changes) =>
+        [
+            .. changes
+                .Services.Select(changes.Before.Find)
+                .Concat(changes.Services.Select(changes.After.Find))
+                .SelectMany(service => service?.Container.Networks ?? [])
+                .Select(attachment => attachment.Network),
+        ];
+
+    private ImmutableDictionary<ServiceId, ServiceTaskAddresses> UpdateAddresses(
+        SnapshotChanges changes,
+        IReadOnlyDictionary<NodeId, PublishedNode> nodes
     )
     {
-        var known = before?._networks.GetValueOrDefault(network) ?? [];
-        var byName = known.ToDictionary(s => s.FullName, StringComparer.Ordinal);
-        var answers = new ServiceNetworkEndpoints[members.Count];
-        for (var i = 0; i < members.Count; i++)
+        var addresses = Addresses.ToBuilder();
+        foreach (var id in changes.Services)
         {
-            var (service, names, ports) = members[i];
-            var same = byName.GetValueOrDefault(service.FullName);
-            var addresses = GetAddresses(state, service.Id, before);
-            var answer = new ServiceNetworkEndpoints(
+            if (changes.After.Find(id) is { IsRemoved: false } service)
+                addresses[id] = ServiceTaskAddresses.Build(
+                    changes.After,
+                    service,
+                    nodes,
+                    Addresses.GetValueOrDefault(id)
+                );
+            else
+                addresses.Remove(id);
+        }
+
+        return addresses.ToImmutable();
+    }
+
+    private ImmutableDictionary<string, List<ServiceOnNetwork>> UpdateMembers(
+        SnapshotChanges changes,
+        HashSet<string> networks
+    )
+    {
+        if (changes.Stacks.Count == 0)
+            return Members;
+
+        var renewed = changes
+            .Stacks.SelectMany(stack => ServiceOnNetwork.List(changes.After, stack))
+            .ToLookup(member => member.Network);
+        var members = Members.ToBuilder();
+        foreach (var network in networks)
+        {
+            var current = (Members.GetValueOrDefault(network) ?? [])
+                .Where(member => !changes.Stacks.Contains(member.Service.Stack))
+                .Concat(renewed[network])
+                .OrderBy(member => member.Service.FullName, StringComparer.Ordinal)
+                .ToList();
+            if (current.Count == 0)
+                members.Remove(network);
+            else
+                members[network] = current;
+        }
+
+        return members.ToImmutable();
+    }
+
+    private IReadOnlyList<ServiceNetworkEndpoints> BuildEndpoints(
+        string network,
+        IReadOnlyList<ServiceNetworkEndpoints> known
+    )
+    {
+        var byName = known.ToDictionary(service => (service.Stack, service.Service));
+        List<ServiceNetworkEndpoints> endpoints = [];
+        foreach (var (_, service, names, ports) in Members.GetValueOrDefault(network) ?? [])
+        {
+            var before = byName.GetValueOrDefault((service.Stack, service.Name));
+            var addresses = Addresses[service.Id];
+            var current = new ServiceNetworkEndpoints(
                 service.Stack,
                 service.Name,
-                names.ReuseIfEqual(same?.Aliases),
+                names.ReuseIfEqual(before?.Aliases),
                 addresses.GetAddresses(network)
             )
             {
@@ -65,55 +139,11 @@ internal sealed class NetworkServiceAddresses
                 Fallbacks = addresses.GetFallbacks(network),
                 IsForming = addresses.IsForming,
                 VirtualAddress = service.VirtualAddresses.GetValueOrDefault(network),
-                Ports = ports.ReuseIfEqual(same?.Ports),
+                Ports = ports.ReuseIfEqual(before?.Ports),
             };
-            answers[i] = answer == same ? same : answer;
+            endpoints.Add(current == before ? before : current);
         }
 
-        return answers.ReuseIfEqual(known);
-    }
-
-    // A service is on several networks, and all its addresses are read at once.
-    private ServiceTaskAddresses GetAddresses(Snapshot state, ServiceId id, NetworkServiceAddresses? before)
-    {
-        if (!_addresses.TryGetValue(id, out var addresses))
-            _addresses[id] = addresses = ServiceTaskAddresses.Build(
-                state,
-                id,
-                _publishedNodes.Names,
-                before?._addresses.GetValueOrDefault(id)
-            );
-        return addresses;
+        return endpoints.ReuseIfEqual(known);
     }
 }
-
-/// <summary>
-/// The nodes whose task addresses may be published, with what <see cref="ServingTaskSelector"/> reads of them. Nodes
-/// whose engine is down are included: their worker withdraws the addresses of containers that ended.
-/// </summary>
-/// <param name="Seen">The node records that this was built from.</param>
-/// <param name="Names">The same object as before if unchanged.</param>
-internal sealed record DnsPublishedNodes(object Seen, IReadOnlyDictionary<NodeId, PublishedNode> Names)
-{
-    public static DnsPublishedNodes Build(Snapshot state, DnsPublishedNodes? before)
-    {
-        var nodes = state.Tables.Nodes;
-        if (before is not null && ReferenceEquals(before.Seen, nodes))
-            return before;
-        var names = nodes
-            .Values.Where(n => !n.HasUnseenTasks)
-            .ToDictionary(n => n.Id, n => new PublishedNode(n.Name, ServingTaskSelector.IsSilent(n)));
-        return
-            before is not null
-            && names.Count == before.Names.Count
-            && names.All(n => before.Names.GetValueOrDefault(n.Key) == n.Value)
-            ? before with
-            {
-                Seen = nodes,
-            }
-            : new DnsPublishedNodes(nodes, names);
-    }
-}
-
-/// <summary>The fields of a node that affect the published addresses.</summary>
-internal sealed record PublishedNode(string Name, bool IsSilent);

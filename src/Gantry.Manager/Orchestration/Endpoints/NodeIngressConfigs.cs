@@ -4,122 +4,158 @@ using Gantry.Model.Ids;
 using Gantry.Model.Ingress;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
-using Gantry.Wire;
 
 namespace Gantry.Manager.Orchestration.Endpoints;
 
 /// <summary>The ingress configuration of each node, for one snapshot. Pure.</summary>
-internal sealed class NodeIngressConfigs
+internal sealed record NodeIngressConfigs
 {
     /// <summary>A node with this label set to <c>false</c> runs no ingress.</summary>
     public const string NodeLabel = "gantry.ingress";
 
-    private readonly Snapshot _state;
-    private readonly TableVersions _read;
-    private readonly IngressRouteInputs _input;
-    private readonly List<IReadOnlyList<ServiceEndpoint>> _endpoints;
+    public static readonly NodeIngressConfigs None = new();
 
-    private NodeIngressConfigs(
-        Snapshot state,
-        TableVersions read,
-        ServiceEndpoints endpoints,
-        NodeIngressConfigs? before
-    )
-    {
-        (_state, _read) = (state, read);
-        _input = before is not null && read == before._read ? before._input : CollectInputs(state, read, before);
-        _endpoints = [.. _input.Services.Select(endpoints.GetForService)];
-        var isUnchanged =
-            before is not null
-            && ReferenceEquals(before._input, _input)
-            && before._endpoints.SequenceEqual(_endpoints, ReferenceEqualityComparer.Instance);
-        Mark = isUnchanged ? before!.Mark : new object();
-    }
+    /// <summary>A change token that stays the same object until any node's ingress configuration changes.</summary>
+    public object Mark { get; private init; } = new();
 
-    /// <summary>
-    /// A change token that stays the same object until any node's ingress configuration changes. Nodes report their
-    /// load every few seconds.
-    /// </summary>
-    public object Mark { get; }
+    private StackItems<Service> Routed { get; init; } = StackItems<Service>.None;
 
-    /// <param name="before">The result for an earlier snapshot: unchanged parts are reused.</param>
-    public static NodeIngressConfigs Build(
-        Snapshot state,
-        ServiceEndpoints endpoints,
-        NodeIngressConfigs? before = null
-    )
-    {
-        var read = new TableVersions(
-            state.Tables.Services,
-            state.Tables.GetNameTable<StoredIngressCertificate>(),
-            state.Tables.Secrets,
-            state.Tables.Nodes
-        );
-        return new NodeIngressConfigs(state, read, endpoints, before);
-    }
+    /// <summary><see cref="Routed"/>, and the services that their routes ask for authentication.</summary>
+    private IReadOnlyList<Service> Services { get; init; } = [];
+
+    private OrderedDictionary<ServiceId, RoutesByNode<IngressBackendService>> Backends { get; init; } = [];
+
+    /// <summary>The configuration without its services, which is the same on all nodes.</summary>
+    private IngressConfig Shared { get; init; } = IngressConfig.None;
+
+    private IReadOnlyList<NodeId> NodesWithout { get; init; } = [];
 
     /// <summary>Returns a node's ingress configuration, with every backend that the node can reach.</summary>
-    public IngressConfig GetForNode(NodeId node) =>
-        !IsOn(node)
-            ? IngressConfig.None
-            : _input.Shared with
-            {
-                Services = [.. _input.Services.Zip(_endpoints, (s, endpoints) => CreateService(s, endpoints, node))],
-            };
+    public IngressConfig GetForNode(NodeId node)
+    {
+        if (!IsOn(node))
+            return IngressConfig.None;
+        return Shared with { Services = [.. Backends.Values.SelectMany(backends => backends.GetForNode(node))] };
+    }
 
     /// <summary>Whether the node's ingress needs this version: other nodes get neither passwords nor keys.</summary>
-    public bool Needs(NodeId node, SecretKind kind, string name, int version) =>
-        IsOn(node)
-        && (
-            kind == SecretKind.Certificate
-                ? _input.Shared.Certificates.Any(c => c.Name == name && c.Version == version)
-                : kind == SecretKind.Secret
-                    && _input.Shared.Passwords.Any(p => p.Secret == name && p.Version == version)
-        );
-
-    private IngressBackendService CreateService(Service service, IReadOnlyList<ServiceEndpoint> endpoints, NodeId node)
+    public bool Needs(NodeId node, SecretKind kind, string name, int version)
     {
-        var backends = endpoints.Where(e => e.IsReachableFrom(node)).Select(e => e.Address).ToList();
-        var isFallback = endpoints is [{ IsFallback: true }, ..];
-        var routes = ServedRouteSelector.SelectRoutes(service, _input.Services.Zip(_endpoints));
-        var updated = ListUpdatedRoutes(service, routes, endpoints);
-        return new(service.Stack, service.Name, routes, isFallback ? [] : backends)
+        if (!IsOn(node))
+            return false;
+        if (kind == SecretKind.Certificate)
+            return Shared.Certificates.Any(certificate => certificate.Name == name && certificate.Version == version);
+        return kind == SecretKind.Secret && Shared.Passwords.Any(p => p.Secret == name && p.Version == version);
+    }
+
+    /// <param name="tcpPorts">See <see cref="IngressConfig.PublishedPorts"/>.</param>
+    public NodeIngressConfigs Update(SnapshotChanges changes, IReadOnlyList<IngressPortConflict> tcpPorts)
+    {
+        var routed = Routed.Update(changes, ListRoutedServices);
+        var services =
+            changes.Stacks.Count == 0 ? Services : AddAuthServices(changes.After, routed).ReuseIfEqual(Services);
+        var next = this with
         {
-            Fallbacks = isFallback ? backends : null,
+            Routed = routed,
+            Services = services,
+            Backends = UpdateBackends(changes, services),
+            Shared = UpdateShared(changes, services) with { PublishedPorts = services.Count == 0 ? [] : tcpPorts },
+            NodesWithout = UpdateNodesWithout(changes),
+        };
+        var isSame = next.Backends == Backends && next.Shared == Shared && next.NodesWithout == NodesWithout;
+        return isSame ? next : next with { Mark = new object() };
+    }
+
+    private static IEnumerable<Service> ListRoutedServices(Snapshot state, string stack) =>
+        state.GetServices(stack).Where(service => !service.IsRemoved && service.GetRoutesInUse().Count > 0);
+
+    private static List<Service> AddAuthServices(Snapshot state, StackItems<Service> routed)
+    {
+        var authServices = routed
+            .All.Where(HasForwardAuth)
+            .SelectMany(service => AuthServiceResolver.Resolve(state.Services, service))
+            .Select(auth => auth.Service);
+        return
+        [
+            .. routed
+                .All.UnionBy(authServices, service => service.Id)
+                .OrderBy(service => service.FullName, StringComparer.Ordinal),
+        ];
+    }
+
+    private static bool HasForwardAuth(Service service) =>
+        service.GetRoutesInUse().Any(route => route.ForwardAuth is not null);
+
+    // These read other services: a route may move between two, and a name may come to mean another one.
+    private static bool DependsOnOthers(Service service) => service.RouteChange is not null || HasForwardAuth(service);
+
+    private static RoutesByNode<IngressBackendService> BuildBackends(
+        Snapshot state,
+        Service service,
+        RoutesByNode<IngressBackendService>? before
+    )
+    {
+        var endpoints = ServiceEndpoints.Find(state, service);
+        var routes = ServedRouteSelector.SelectRoutes(state, service);
+        var updated = ListUpdatedRoutes(state, service, routes, endpoints);
+        var withoutBackends = new IngressBackendService(service.Stack, service.Name, routes, Backends: [])
+        {
             IsPaused = service.IsIngressPaused,
             EarlierPorts = FindChanges(updated, route => route.Port),
             EarlierProtocols = FindChanges(updated, route => route.GetProtocol()),
-            AuthServices = GetAuthServices(service),
+            AuthServices = FindAuthServices(state, service),
         };
+        return RoutesByNode<IngressBackendService>.Build(
+            endpoints,
+            node => [AddBackends(withoutBackends, endpoints, node)],
+            before
+        );
     }
 
-    private static IngressRouteInputs CollectInputs(Snapshot state, TableVersions read, NodeIngressConfigs? before)
+    private static IngressBackendService AddBackends(
+        IngressBackendService service,
+        List<ServiceEndpoint> endpoints,
+        NodeId? node
+    )
     {
-        var isSame = before is not null && read with { Nodes = before._read.Nodes } == before._read;
-        var services = isSame ? before!._input.Services : GetRoutedServices(state);
-        var shared = isSame ? before!._input.Shared : BuildSharedConfig(state, services);
-        var without = state
-            .Nodes.Where(n => n.Labels.GetValueOrDefault(NodeLabel) == "false")
-            .Select(n => n.Id)
-            .ToHashSet();
-        return before is not null && before._input.Equals(services, shared, without)
-            ? before._input
-            : new IngressRouteInputs(services, shared, without);
+        var addresses = endpoints
+            .Where(endpoint => endpoint.IsReachableFrom(node))
+            .Select(endpoint => endpoint.Address)
+            .ToList();
+        return endpoints is [{ IsFallback: true }, ..]
+            ? service with
+            {
+                Fallbacks = addresses,
+            }
+            : service with
+            {
+                Backends = addresses,
+            };
     }
 
     /// <summary>Returns the routes for which a task needs another version than the service has.</summary>
-    private List<UpdatedRoute> ListUpdatedRoutes(
+    private static List<UpdatedRoute> ListUpdatedRoutes(
+        Snapshot state,
         Service service,
         IReadOnlyList<IngressRoute> routes,
-        IReadOnlyList<ServiceEndpoint> endpoints
-    ) =>
-        [
-            .. from endpoint in endpoints
-            from route in routes
-            let earlier = ServedRouteSelector.SelectVersion(_state, service, endpoint, route)
-            where !ReferenceEquals(earlier, route)
-            select new UpdatedRoute(IngressBackendService.FormatKey(endpoint.Address, route), earlier, route),
-        ];
+        List<ServiceEndpoint> endpoints
+    )
+    {
+        List<UpdatedRoute> updated = [];
+        foreach (var endpoint in endpoints)
+        {
+            foreach (var route in routes)
+            {
+                var earlier = ServedRouteSelector.SelectVersion(state, service, endpoint, route);
+                if (!ReferenceEquals(earlier, route))
+                    updated.Add(
+                        new UpdatedRoute(IngressBackendService.FormatKey(endpoint.Address, route), earlier, route)
+                    );
+            }
+        }
+
+        return updated;
+    }
 
     /// <returns>The earlier values that differ from the current ones; null if there are none.</returns>
     private static Dictionary<string, T>? FindChanges<T>(List<UpdatedRoute> routes, Func<IngressRoute, T> read)
@@ -130,94 +166,110 @@ internal sealed class NodeIngressConfigs
         return changes;
     }
 
-    private static List<Service> GetRoutedServices(Snapshot state) =>
-        [
-            .. state
-                .Services.Where(s => !s.IsRemoved && s.GetRoutesInUse().Count > 0)
-                .SelectMany(s => AuthServiceResolver.Resolve(state.Services, s).Select(auth => auth.Service).Append(s))
-                .DistinctBy(s => s.Id)
-                .OrderBy(s => s.FullName, StringComparer.Ordinal),
-        ];
-
-    private Dictionary<string, string>? GetAuthServices(Service service) =>
-        service.GetRoutesInUse().Any(route => route.ForwardAuth is not null)
+    private static Dictionary<string, string>? FindAuthServices(Snapshot state, Service service) =>
+        HasForwardAuth(service)
             ? AuthServiceResolver
-                .Resolve(_state.Services, service)
+                .Resolve(state.Services, service)
                 .ToDictionary(auth => auth.Name, auth => auth.Service.FullName)
             : null;
 
-    private bool IsOn(NodeId node) => _input.Services.Count > 0 && !_input.NodesWithout.Contains(node);
-
-    private static IngressConfig BuildSharedConfig(Snapshot state, List<Service> services)
+    private static List<IngressCertificate> ListCertificates(Snapshot state, List<IngressRoute> routes)
     {
-        var routes = services.SelectMany(s => s.GetRoutesInUse()).ToList();
-        return services.Count == 0
-            ? IngressConfig.None
-            : new IngressConfig([])
-            {
-                Certificates =
-                [
-                    .. from shown in routes.SelectMany(GeneratedIngressCertificateNames.GetCandidates)
-                    let certificate = shown
-                        .Names.Select(state.FindCertificate)
-                        .Where(c => c?.Version > 0)
-                        .MaxBy(c =>
-                            (
-                                c!.Source != IngressCertificateSource.Internal,
-                                !AcmeDirectories.IsStaging(c.Directory),
-                                c.ValidUntil
-                            )
-                        )
-                    where certificate is not null
-                    group shown.Host by certificate into hosts
-                    orderby hosts.Key.Name
-                    select new IngressCertificate(
-                        hosts.Key.Name,
-                        hosts.Key.Version,
-                        [.. hosts.Distinct().Order(StringComparer.Ordinal)]
-                    )
-                    {
-                        Fingerprint = StableHash.ComputeSha256Hex(hosts.Key.Chain),
-                    },
-                ],
-                Passwords =
-                [
-                    .. routes
-                        .Select(r => r.BasicAuth)
-                        .OfType<string>()
-                        .Distinct()
-                        .Order(StringComparer.Ordinal)
-                        .Select(s => state.FindSecret(SecretKind.Secret, s))
-                        .OfType<StoredSecretVersion>()
-                        .Select(s => new IngressBasicAuthSecret(s.Name, s.Version) { Fingerprint = s.Fingerprint }),
-                ],
-                Challenges = [.. state.Certificates.SelectMany(c => c.Challenges)],
-                PublishedPorts = [.. GetPublishedTcpPorts(state)],
-            };
+        var hostsByCertificate = routes
+            .SelectMany(GeneratedIngressCertificateNames.GetCandidates)
+            .GroupBy(candidates => SelectCertificate(state, candidates.Names), candidates => candidates.Host);
+        List<IngressCertificate> certificates = [];
+        foreach (var hosts in hostsByCertificate)
+        {
+            if (hosts.Key is not { } stored)
+                continue;
+            certificates.Add(
+                new IngressCertificate(stored.Name, stored.Version, [.. hosts.Distinct().Order(StringComparer.Ordinal)])
+                {
+                    Fingerprint = StableHash.ComputeSha256Hex(stored.Chain),
+                }
+            );
+        }
+
+        return [.. certificates.OrderBy(certificate => certificate.Name, StringComparer.Ordinal)];
     }
 
-    /// <summary>The TCP ports that services publish, on any node.</summary>
-    public static IEnumerable<IngressPortConflict> GetPublishedTcpPorts(Snapshot state) =>
-        from service in state.Services
-        where service is { IsRemoved: false, IsStopped: false }
-        from port in service.PublishedPorts.Concat(service.Spec.Container.HostPorts)
-        where port is { Protocol: "tcp", Published: > 0 }
-        orderby port.Published, service.FullName
-        select new IngressPortConflict(port.Published, service.FullName);
+    // One that browsers trust comes first, then the one that lasts longest.
+    private static StoredIngressCertificate? SelectCertificate(Snapshot state, IEnumerable<string> names) =>
+        names
+            .Select(state.FindCertificate)
+            .OfType<StoredIngressCertificate>()
+            .Where(certificate => certificate.Version > 0)
+            .MaxBy(c =>
+                (c.Source != IngressCertificateSource.Internal, !AcmeDirectories.IsStaging(c.Directory), c.ValidUntil)
+            );
+
+    private static List<IngressBasicAuthSecret> ListPasswords(Snapshot state, List<IngressRoute> routes) =>
+        [
+            .. routes
+                .Select(route => route.BasicAuth)
+                .OfType<string>()
+                .Distinct()
+                .Order(StringComparer.Ordinal)
+                .Select(name => state.FindSecret(SecretKind.Secret, name))
+                .OfType<StoredSecretVersion>()
+                .Select(secret => new IngressBasicAuthSecret(secret.Name, secret.Version)
+                {
+                    Fingerprint = secret.Fingerprint,
+                }),
+        ];
+
+    private bool IsOn(NodeId node) => Services.Count > 0 && !NodesWithout.Contains(node);
+
+    private OrderedDictionary<ServiceId, RoutesByNode<IngressBackendService>> UpdateBackends(
+        SnapshotChanges changes,
+        IReadOnlyList<Service> services
+    )
+    {
+        if (services == Services && !changes.Services.Any(Backends.ContainsKey))
+            return Backends;
+
+        OrderedDictionary<ServiceId, RoutesByNode<IngressBackendService>> backends = [];
+        foreach (var service in services)
+        {
+            var before = Backends.GetValueOrDefault(service.Id);
+            var mayHaveChanged = changes.Services.Contains(service.Id) || DependsOnOthers(service);
+            backends[service.Id] =
+                before is null || mayHaveChanged ? BuildBackends(changes.After, service, before) : before;
+        }
+
+        return backends.SequenceEqual(Backends) ? Backends : backends;
+    }
+
+    private IngressConfig UpdateShared(SnapshotChanges changes, IReadOnlyList<Service> services)
+    {
+        if (services.Count == 0)
+            return IngressConfig.None;
+        var hasSameKeys =
+            !changes.Includes(tables => tables.GetNameTable<StoredIngressCertificate>())
+            && !changes.Includes(tables => tables.Secrets);
+        if (services == Services && hasSameKeys)
+            return Shared;
+
+        var state = changes.After;
+        var routes = services.SelectMany(service => service.GetRoutesInUse()).ToList();
+        var challenges = state.Certificates.SelectMany(certificate => certificate.Challenges).ToList();
+        return IngressConfig.None with
+        {
+            Certificates = ListCertificates(state, routes).ReuseEqualItems(Shared.Certificates),
+            Passwords = ListPasswords(state, routes).ReuseIfEqual(Shared.Passwords),
+            Challenges = challenges.ReuseIfEqual(Shared.Challenges),
+        };
+    }
+
+    private IReadOnlyList<NodeId> UpdateNodesWithout(SnapshotChanges changes)
+    {
+        if (!changes.Includes(tables => tables.Nodes))
+            return NodesWithout;
+        var nodes = changes.After.Nodes.Where(node => node.Labels.GetValueOrDefault(NodeLabel) == "false");
+        return nodes.Select(node => node.Id).ToList().ReuseIfEqual(NodesWithout);
+    }
 
     /// <param name="Key">See <see cref="IngressBackendService.FormatKey"/>.</param>
     private sealed record UpdatedRoute(string Key, IngressRoute Earlier, IngressRoute Current);
-
-    private sealed record TableVersions(object Services, object Certificates, object Secrets, object Nodes);
-
-    private sealed record IngressRouteInputs(List<Service> Services, IngressConfig Shared, HashSet<NodeId> NodesWithout)
-    {
-        public bool Equals(List<Service> services, IngressConfig shared, HashSet<NodeId> without) =>
-            services.SequenceEqual(Services)
-            && without.SetEquals(NodesWithout)
-            && (
-                ReferenceEquals(shared, Shared)
-                || JsonWithoutDefaults.Write(shared) == JsonWithoutDefaults.Write(Shared)
-            );
-    }
 }

@@ -11,16 +11,17 @@ internal static class ServedRouteSelector
     /// Returns the routes of a service. One that moves to another service of the stack stays with the old one until the new one
     /// listens.
     /// </summary>
-    public static IReadOnlyList<IngressRoute> SelectRoutes(
-        Service service,
-        IEnumerable<(Service Service, IReadOnlyList<ServiceEndpoint> Endpoints)> routed
-    )
+    public static IReadOnlyList<IngressRoute> SelectRoutes(Snapshot state, Service service)
     {
         if (service.RouteChange is null)
             return service.FileSpec.Ingress;
 
         var routes = service.FileSpec.Ingress.ToList();
-        var changed = routed.Where(s => s.Service.Stack == service.Stack && s.Service.RouteChange is not null).ToList();
+        var changed = state
+            .GetServices(service.Stack)
+            .Where(other => other is { IsRemoved: false, RouteChange: not null } && other.GetRoutesInUse().Count > 0)
+            .Select(other => (Service: other, Endpoints: ServiceEndpoints.Find(state, other)))
+            .ToList();
         foreach (var (target, endpoints) in changed)
         {
             foreach (var route in target.GetNewRoutes().Where(route => !endpoints.Any(e => e.IsListening(route))))

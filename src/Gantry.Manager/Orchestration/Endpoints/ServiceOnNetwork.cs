@@ -6,71 +6,60 @@ namespace Gantry.Manager.Orchestration.Endpoints;
 
 /// <summary>A service on a network, with its further names there.</summary>
 internal sealed record ServiceOnNetwork(
+    string Network,
     Service Service,
     IReadOnlyList<string> Names,
     IReadOnlyList<ContainerPort> Ports
 )
 {
-    /// <summary>The members of each network, ordered by full name.</summary>
-    public static IReadOnlyDictionary<string, IReadOnlyList<ServiceOnNetwork>> GroupByNetwork(Snapshot state)
+    /// <summary>Returns the services of a stack, once for each of their networks.</summary>
+    public static IEnumerable<ServiceOnNetwork> List(Snapshot state, string stack)
     {
-        var services = state.Services.Where(s => !s.IsRemoved).OrderBy(s => s.FullName).ToList();
-        var linked = GetLinkAliases(services);
-        return services
-            .SelectMany(s => s.Container.Networks.DistinctBy(n => n.Network).Select(n => (Attachment: n, Service: s)))
-            .GroupBy(entry => entry.Attachment.Network, StringComparer.Ordinal)
-            .ToDictionary(
-                group => group.Key,
-                group =>
-                    (IReadOnlyList<ServiceOnNetwork>)
-                        [
-                            .. group.Select(entry => new ServiceOnNetwork(
-                                entry.Service,
-                                GetNames(entry.Service, entry.Attachment, linked),
-                                GetPorts(entry.Service)
-                            )),
-                        ],
-                StringComparer.Ordinal
-            );
+        var services = state.GetServices(stack).Where(service => !service.IsRemoved).ToList();
+        var linking = services.FindAll(service => service.FileSpec.Links.Count > 0);
+        foreach (var service in services)
+        {
+            var ports = GetPorts(service);
+            foreach (var attachment in service.Container.Networks.DistinctBy(attachment => attachment.Network))
+                yield return new ServiceOnNetwork(
+                    attachment.Network,
+                    service,
+                    GetNames(service, attachment, linking),
+                    ports
+                );
+        }
     }
 
-    // The aliases that services on a network use for others of their stack.
-    private static ILookup<(string Network, string Stack, string Service), string> GetLinkAliases(
-        List<Service> services
-    ) =>
-        (
-            from service in services
-            from link in service.FileSpec.Links
-            where link.Alias != link.Service
-            from attachment in service.Container.Networks
-            select ((attachment.Network, service.Stack, link.Service), link.Alias)
-        ).ToLookup(l => l.Item1, l => l.Alias);
-
-    private static IReadOnlyList<string> GetNames(
-        Service service,
-        NetworkAttachment attachment,
-        ILookup<(string Network, string Stack, string Service), string> linked
-    )
+    private static IReadOnlyList<string> GetNames(Service service, NetworkAttachment attachment, List<Service> linking)
     {
-        string[] own = service.FileSpec.ContainerName is { } name && name != service.Name ? [name] : [];
-        var additional = own.Concat(linked[(attachment.Network, service.Stack, service.Name)])
-            .Except(attachment.Aliases)
-            .Order(StringComparer.Ordinal)
-            .ToList();
+        var names = GetLinkAliases(service, attachment.Network, linking);
+        if (service.FileSpec.ContainerName is { } name && name != service.Name)
+            names = names.Append(name);
+        var additional = names.Except(attachment.Aliases).Order(StringComparer.Ordinal).ToList();
         return additional.Count == 0 ? attachment.Aliases : [.. attachment.Aliases, .. additional];
     }
 
+    private static IEnumerable<string> GetLinkAliases(Service target, string network, List<Service> linking) =>
+        linking
+            .Where(service => service.Container.Networks.Any(attachment => attachment.Network == network))
+            .SelectMany(service => service.FileSpec.Links)
+            .Where(link => link.Service == target.Name && link.Alias != link.Service)
+            .Select(link => link.Alias);
+
     // A port may be published several times, and be in `expose` too: if it has a name anywhere, that is its name.
-    private static IReadOnlyList<ContainerPort> GetPorts(Service service) =>
+    private static List<ContainerPort> GetPorts(Service service)
+    {
+        var published = service
+            .Spec.GetAllPorts()
+            .Select(port => new ContainerPort(port.Target, port.Protocol, port.Name));
+        var exposed = service.Container.Expose.Select(ContainerPort.ParseExposed).OfType<ContainerPort>();
+        return
         [
-            .. from port in service
-                .Spec.GetAllPorts()
-                .Select(p => new ContainerPort(p.Target, p.Protocol, p.Name))
-                .Concat(service.Container.Expose.Select(ContainerPort.ParseExposed).OfType<ContainerPort>())
-                .Distinct()
-            group port by (port.Port, port.Protocol) into same
-            orderby same.Key
-            from port in same.Where(p => p.Name is not null).DefaultIfEmpty(same.First())
-            select port,
+            .. published
+                .Union(exposed)
+                .GroupBy(port => (port.Port, port.Protocol))
+                .OrderBy(same => same.Key)
+                .SelectMany(same => same.Where(port => port.Name is not null).DefaultIfEmpty(same.First())),
         ];
+    }
 }

@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Model.Ids;
 
 namespace Gantry.Manager.Orchestration.Endpoints;
 
@@ -8,16 +9,23 @@ namespace Gantry.Manager.Orchestration.Endpoints;
 /// </summary>
 internal sealed class ServiceRoutingTables
 {
-    private readonly ServiceEndpoints _endpoints;
+    private readonly IReadOnlyDictionary<NodeId, PublishedNode> _nodes;
 
-    private ServiceRoutingTables(Snapshot state, ServiceRoutingTables? before)
+    private ServiceRoutingTables(SnapshotChanges changes, ServiceRoutingTables? before)
     {
-        Names = NetworkServiceAddresses.Build(state, before?.Names);
-        _endpoints = ServiceEndpoints.Build(state, Names.Nodes, before?._endpoints);
-        Ports = PublishedPortRoutes.Build(state, _endpoints, before?.Ports);
-        Ingress = NodeIngressConfigs.Build(state, _endpoints, before?.Ingress);
-        Mesh = MeshNodes.Build(state, before?.Mesh);
+        _nodes = DnsPublishedNodes.Build(changes, before?._nodes);
+        if (_nodes != before?._nodes || changes.Includes(tables => tables.Settings))
+            changes = changes.WithAllStacks();
+
+        Changes = changes;
+        Names = (before?.Names ?? NetworkServiceAddresses.None).Update(changes, _nodes);
+        Ports = (before?.Ports ?? PublishedPortRoutes.None).Update(changes);
+        Ingress = (before?.Ingress ?? NodeIngressConfigs.None).Update(changes, Ports.TcpPorts);
+        Mesh = MeshNodes.Build(changes, before?.Mesh);
     }
+
+    /// <summary>What was derived again. A node that falls silent or returns, and a changed setting, affect all stacks.</summary>
+    public SnapshotChanges Changes { get; }
 
     public NetworkServiceAddresses Names { get; }
 
@@ -27,5 +35,7 @@ internal sealed class ServiceRoutingTables
 
     public MeshNodes Mesh { get; }
 
-    public static ServiceRoutingTables Build(Snapshot state, ServiceRoutingTables? before) => new(state, before);
+    /// <param name="before">The tables of an earlier snapshot. Null is slower, but gives the same result.</param>
+    public static ServiceRoutingTables Build(Snapshot state, ServiceRoutingTables? before = null) =>
+        new(SnapshotChanges.Find(before?.Changes.After ?? Snapshot.Empty, state), before);
 }

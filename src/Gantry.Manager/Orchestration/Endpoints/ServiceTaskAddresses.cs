@@ -13,23 +13,11 @@ internal sealed class ServiceTaskAddresses
 {
     private static readonly IReadOnlyList<ReplicaAddress> None = [];
 
-    private readonly object? _tasks;
-    private readonly IReadOnlyDictionary<NodeId, PublishedNode> _publishedNodes;
-    private readonly int? _serving;
     private readonly Dictionary<(string Network, AddressKind Kind), IReadOnlyList<ReplicaAddress>> _networks;
 
     private ServiceTaskAddresses(
-        object? tasks,
-        int? serving,
-        IReadOnlyDictionary<NodeId, PublishedNode> publishedNodes,
         Dictionary<(string Network, AddressKind Kind), IReadOnlyList<ReplicaAddress>> networks
-    )
-    {
-        _tasks = tasks;
-        _serving = serving;
-        _publishedNodes = publishedNodes;
-        _networks = networks;
-    }
+    ) => _networks = networks;
 
     /// <inheritdoc cref="ServiceNetworkEndpoints.IsForming"/>
     public bool IsForming { get; private init; }
@@ -38,34 +26,26 @@ internal sealed class ServiceTaskAddresses
     /// <param name="before">The previous result, whose unchanged parts are reused.</param>
     public static ServiceTaskAddresses Build(
         Snapshot state,
-        ServiceId service,
+        Service service,
         IReadOnlyDictionary<NodeId, PublishedNode> publishedNodes,
         ServiceTaskAddresses? before
     )
     {
-        var (tasks, serving) = (state.GetTasksChangeToken(service), state.Find(service)?.ServingRevision);
-        if (
-            before is not null
-            && ReferenceEquals(before._tasks, tasks)
-            && before._serving == serving
-            && ReferenceEquals(before._publishedNodes, publishedNodes)
-        )
-            return before;
-
         var networks = new Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>>();
-        var servingTasks = ServingTaskSelector.Select(state, service, serving);
+        var servingTasks = ServingTaskSelector.Select(state, service.Id, service.ServingRevision);
         var forming = servingTasks.Count == 0 ? FindFormingMembers(state, service) : [];
         foreach (var task in servingTasks.Concat(forming))
             Add(networks, task, publishedNodes);
 
         if (servingTasks.Count == 0)
-            AddFallbacks(networks, ServingTaskSelector.SelectFallbacks(state, service, serving), publishedNodes);
+            AddFallbacks(
+                networks,
+                ServingTaskSelector.SelectFallbacks(state, service.Id, service.ServingRevision),
+                publishedNodes
+            );
         if (HasHostnames(state, service))
-            AddHostnames(networks, state, service, [.. servingTasks.Select(t => t.Id)], publishedNodes);
+            AddHostnames(networks, state, service.Id, [.. servingTasks.Select(t => t.Id)], publishedNodes);
         return new ServiceTaskAddresses(
-            tasks,
-            serving,
-            publishedNodes,
             networks.ToDictionary(n => n.Key, n => n.Value.ReuseIfEqual(before?._networks.GetValueOrDefault(n.Key)))
         )
         {
@@ -73,21 +53,20 @@ internal sealed class ServiceTaskAddresses
         };
     }
 
-    private static bool HasHostnames(Snapshot state, ServiceId service) =>
-        state.Find(service)?.FileSpec.Container.Hostname is not null
-        || state.GetTasks(service).Any(t => t.Hostname is not null);
+    private static bool HasHostnames(Snapshot state, Service service) =>
+        service.FileSpec.Container.Hostname is not null || state.GetTasks(service.Id).Any(t => t.Hostname is not null);
 
     // The health check of a clustered store passes only after its members have reached each other.
-    private static List<ServiceTask> FindFormingMembers(Snapshot state, ServiceId id) =>
-        state
-            .GetTasks(id)
+    private static List<ServiceTask> FindFormingMembers(Snapshot state, Service service)
+    {
+        var starting = state
+            .GetTasks(service.Id)
             .Where(t => t is { IsLive: true, State: TaskState.Running, Observed.Health: TaskHealth.Starting })
-            .ToList()
-            is [_, ..] starting
-        && state.Find(id) is { ServingRevision: null } service
-        && QuorumGroup.NeedsPeersToStart(state, service)
-            ? starting
-            : [];
+            .ToList();
+        if (starting.Count == 0 || service.ServingRevision is not null)
+            return [];
+        return QuorumGroup.NeedsPeersToStart(state, service) ? starting : [];
+    }
 
     private static void Add(
         Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks,
@@ -139,22 +118,20 @@ internal sealed class ServiceTaskAddresses
         IReadOnlyDictionary<NodeId, PublishedNode> publishedNodes
     )
     {
-        var named =
-            from task in state.GetTasks(service)
-            where
-                task is { State: TaskState.Running, NodeId: { } node }
-                && publishedNodes.ContainsKey(node)
-                && ServingTaskSelector.IsWanted(state, task)
-            group task by GetHostname(state, task, publishedNodes) into same
-            where Uri.CheckHostName(same.Key) == UriHostNameType.Dns
-            from task in same.GroupBy(t => (serving.Contains(t.Id), ServingTaskSelector.IsConfirmed(state, t)))
-                .MaxBy(rank => rank.Key)
-                ?? same.AsEnumerable()
-            from address in task.Observed.Addresses
-            where !NetworkSubnetCalculator.IsIpv6(address.Address)
-            select (address.Network, Replica: new ReplicaAddress(same.Key, address.Address));
-        foreach (var (network, replica) in named)
-            Add(networks, (network, AddressKind.Hostname), replica);
+        var byHostname = state
+            .GetTasks(service)
+            .Where(task => task is { State: TaskState.Running, NodeId: { } node } && publishedNodes.ContainsKey(node))
+            .Where(task => ServingTaskSelector.IsWanted(state, task))
+            .GroupBy(task => GetHostname(state, task, publishedNodes));
+        foreach (var tasks in byHostname.Where(tasks => Uri.CheckHostName(tasks.Key) == UriHostNameType.Dns))
+        {
+            var ranks = tasks.GroupBy(task =>
+                (serving.Contains(task.Id), ServingTaskSelector.IsConfirmed(state, task))
+            );
+            var addresses = ranks.MaxBy(rank => rank.Key)!.SelectMany(task => task.Observed.Addresses);
+            foreach (var address in addresses.Where(address => !NetworkSubnetCalculator.IsIpv6(address.Address)))
+                Add(networks, (address.Network, AddressKind.Hostname), new ReplicaAddress(tasks.Key, address.Address));
+        }
     }
 
     private static string GetHostname(

@@ -2,6 +2,7 @@ using System.Net;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
+using Gantry.Model.Services;
 
 namespace Gantry.Manager.Orchestration.Endpoints;
 
@@ -11,78 +12,76 @@ namespace Gantry.Manager.Orchestration.Endpoints;
 /// </summary>
 internal sealed class SharedSubnetAddressMap
 {
-    private static readonly IReadOnlyList<string> None = [];
+    public static readonly SharedSubnetAddressMap None = new([], []);
 
-    private readonly object _networks;
-    private readonly object _services;
-    private readonly List<object?> _tasks;
+    private readonly Dictionary<string, Network> _networks;
     private readonly Dictionary<(NodeId Node, bool IsIpv6), IReadOnlyList<string>> _nodes;
 
-    private SharedSubnetAddressMap(Snapshot state, SharedSubnetAddressMap? before)
+    private SharedSubnetAddressMap(
+        Dictionary<string, Network> networks,
+        Dictionary<(NodeId Node, bool IsIpv6), IReadOnlyList<string>> nodes
+    )
     {
-        (_networks, _services) = (state.Tables.Networks, state.Tables.Services);
-        var networks = state
-            .Networks.Where(n => n.Spec.HasOneSubnet || n.Ipv6Blocks.Count > 0)
-            .ToDictionary(n => n.Name, StringComparer.Ordinal);
-        List<ServiceId> members =
-            networks.Count == 0
-                ? []
-                :
-                [
-                    .. state
-                        .Services.Where(s => s.Container.Networks.Any(n => networks.ContainsKey(n.Network)))
-                        .Select(s => s.Id),
-                ];
-        _tasks = [.. members.Select(state.GetTasksChangeToken)];
-        if (
-            before is not null
-            && ReferenceEquals(before._networks, _networks)
-            && ReferenceEquals(before._services, _services)
-            && before._tasks.SequenceEqual(_tasks, ReferenceEqualityComparer.Instance)
-        )
-        {
-            _nodes = before._nodes;
-            return;
-        }
-
-        var held = (
-            from member in members
-            from task in state.GetTasks(member)
-            where task.HoldsResources
-            from address in task.Observed.Addresses
-            where networks.ContainsKey(address.Network)
-            select (Node: task.NodeId ?? default, Address: address)
-        ).ToLookup(
-            h => (h.Address.Network, IsIpv6: NetworkSubnetCalculator.IsIpv6(h.Address.Address)),
-            h => (h.Node, IPAddress.Parse(h.Address.Address))
-        );
-        _nodes = networks
-            .Values.Where(n => n.Spec.HasOneSubnet)
-            .SelectMany(n => Divide(n.Blocks, [.. held[(n.Name, false)]]))
-            .Concat(networks.Values.SelectMany(n => Divide(n.Ipv6Blocks, [.. held[(n.Name, true)]])))
-            .GroupBy(part => (part.Node, part.Range.BaseAddress.IsIpv6()), part => $"{part.Range}")
-            .ToDictionary(
-                group => group.Key,
-                group =>
-                    ((IReadOnlyList<string>)[.. group.Order(StringComparer.Ordinal)]).ReuseIfEqual(
-                        before?._nodes.GetValueOrDefault(group.Key)
-                    )
-            );
+        _networks = networks;
+        _nodes = nodes;
     }
 
-    /// <param name="before">The result for an earlier snapshot: unchanged parts are reused.</param>
-    public static SharedSubnetAddressMap Build(Snapshot state, SharedSubnetAddressMap? before = null) =>
-        new(state, before);
+    public SharedSubnetAddressMap Update(SnapshotChanges changes)
+    {
+        var state = changes.After;
+        var hasChangedNetwork = changes.Networks.Any(name =>
+            _networks.ContainsKey(name) || IsShared(state.FindNetwork(name))
+        );
+        var services = changes.Services.Select(state.Find).Concat(changes.Services.Select(changes.Before.Find));
+        if (!hasChangedNetwork && !services.Any(service => IsMember(service, _networks)))
+            return this;
+
+        var networks = state.Networks.Where(IsShared).ToDictionary(network => network.Name);
+        var held = ListHeldAddresses(state, networks);
+        var ipv4 = networks
+            .Values.Where(n => n.Spec.HasOneSubnet)
+            .SelectMany(n => Divide(n.Blocks, [.. held[(n.Name, false)]]));
+        var ipv6 = networks.Values.SelectMany(n => Divide(n.Ipv6Blocks, [.. held[(n.Name, true)]]));
+        Dictionary<(NodeId Node, bool IsIpv6), IReadOnlyList<string>> nodes = [];
+        foreach (var parts in ipv4.Concat(ipv6).GroupBy(part => (part.Node, part.Range.BaseAddress.IsIpv6())))
+        {
+            var ranges = parts.Select(part => $"{part.Range}").Order(StringComparer.Ordinal).ToList();
+            nodes[parts.Key] = ranges.ReuseIfEqual(_nodes.GetValueOrDefault(parts.Key));
+        }
+
+        return new SharedSubnetAddressMap(networks, nodes);
+    }
 
     /// <returns>
     /// The ranges in CIDR notation; no two nodes have the same addresses. The same object as before if unchanged.
     /// </returns>
-    public IReadOnlyList<string> GetRanges(NodeId node) => _nodes.GetValueOrDefault((node, false)) ?? None;
+    public IReadOnlyList<string> GetRanges(NodeId node) => _nodes.GetValueOrDefault((node, false)) ?? [];
 
     /// <inheritdoc cref="GetRanges"/>
-    public IReadOnlyList<string> GetIpv6Ranges(NodeId node) => _nodes.GetValueOrDefault((node, true)) ?? None;
+    public IReadOnlyList<string> GetIpv6Ranges(NodeId node) => _nodes.GetValueOrDefault((node, true)) ?? [];
 
-    public bool IsSameAs(SharedSubnetAddressMap other) => ReferenceEquals(_nodes, other._nodes);
+    private static bool IsShared(Network? network) =>
+        network is { Spec.HasOneSubnet: true } or { Ipv6Blocks.Count: > 0 };
+
+    private static bool IsMember(Service? service, Dictionary<string, Network> networks) =>
+        service is not null && service.Container.Networks.Any(attachment => networks.ContainsKey(attachment.Network));
+
+    private static ILookup<(string Network, bool IsIpv6), (NodeId Node, IPAddress Address)> ListHeldAddresses(
+        Snapshot state,
+        Dictionary<string, Network> networks
+    ) =>
+        state
+            .Services.Where(service => IsMember(service, networks))
+            .SelectMany(service => state.GetTasks(service.Id))
+            .Where(task => task.HoldsResources)
+            .SelectMany(
+                task => task.Observed.Addresses,
+                (task, address) => (Node: task.NodeId ?? default, Address: address)
+            )
+            .ToLookup(
+                held => (held.Address.Network, NetworkSubnetCalculator.IsIpv6(held.Address.Address)),
+                held => (held.Node, IPAddress.Parse(held.Address.Address))
+            );
 
     private static IEnumerable<(NodeId Node, IPNetwork Range)> Divide(
         IReadOnlyDictionary<NodeId, IReadOnlyList<string>> given,

@@ -26,6 +26,8 @@ internal sealed class NameIndex<TOrder, T>(
     public T? Find(string group, TOrder order) =>
         groups.TryGetValue(group, out var members) ? members.GetValueOrDefault(order) : null;
 
+    public IEnumerable<string> FindChangedGroups(NameIndex<TOrder, T> before) => before.CompareWith(groups);
+
     /// <param name="getGroup">Returns an object's group, or null if it has none.</param>
     public NameIndex<TOrder, T> With(T? old, T? @new, Func<T, string?> getGroup, Func<T, TOrder> getOrder)
     {
@@ -43,4 +45,8 @@ internal sealed class NameIndex<TOrder, T>(
             );
         return new NameIndex<TOrder, T>(changed);
     }
+
+    private IEnumerable<string> CompareWith(
+        ImmutableSortedDictionary<string, ImmutableSortedDictionary<TOrder, T>> after
+    ) => TableComparer.FindChangedKeys(groups, after);
 }

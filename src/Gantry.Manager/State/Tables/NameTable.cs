@@ -16,8 +16,13 @@ internal sealed class NameTable<T>(ImmutableSortedDictionary<string, VersionedVa
 
     public T? Find(string name) => rows.TryGetValue(name, out var row) ? (T)row.Value : null;
 
+    public IEnumerable<string> FindChangedNames(NameTable<T> before) => before.CompareWith(rows);
+
     public override VersionedValue<object> Read(in StoredObjectKey key) => rows.GetValueOrDefault(key.Name);
 
     public override ObjectTable With(in StoredObjectKey key, object? value, long modifiedAt) =>
         new NameTable<T>(value is null ? rows.Remove(key.Name) : rows.SetItem(key.Name, new(value, modifiedAt)));
+
+    private IEnumerable<string> CompareWith(ImmutableSortedDictionary<string, VersionedValue<object>> after) =>
+        TableComparer.FindChangedKeys(rows, after);
 }

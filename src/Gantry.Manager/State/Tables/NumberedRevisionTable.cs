@@ -19,6 +19,8 @@ internal sealed class NumberedRevisionTable<TOwner, T>(
     public IEnumerable<T> GetByOwner(TOwner owner) =>
         owners.TryGetValue(owner, out var rows) ? rows.Select(r => r.Value.Value) : [];
 
+    public IEnumerable<TOwner> FindChangedOwners(NumberedRevisionTable<TOwner, T> before) => before.CompareWith(owners);
+
     public override VersionedValue<object> Read(in StoredObjectKey key)
     {
         var row = GetRow(getOwner(key), key.Number);
@@ -37,6 +39,10 @@ internal sealed class NumberedRevisionTable<TOwner, T>(
             rows.IsEmpty ? owners.Remove(owner) : owners.SetItem(owner, rows)
         );
     }
+
+    private IEnumerable<TOwner> CompareWith(
+        ImmutableSortedDictionary<TOwner, ImmutableSortedDictionary<int, VersionedValue<T>>> after
+    ) => TableComparer.FindChangedKeys(owners, after);
 
     private VersionedValue<T> GetRow(TOwner owner, int number) =>
         owners.TryGetValue(owner, out var rows) ? rows.GetValueOrDefault(number) : default;

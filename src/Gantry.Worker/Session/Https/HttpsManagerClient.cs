@@ -74,7 +74,7 @@ internal sealed class HttpsManagerClient(
                 throw new WorkerConnectionException(
                     $"The manager at {main.Manager} is outdated: the cluster was restored from a backup since it last managed this node. Stop that manager. To return to its state, make a backup there and restore it."
                 );
-            SaveManagers(helloResponse);
+            SaveManagers(helloResponse.Managers, helloResponse);
             return helloResponse;
         }
         catch (WorkerConnectionException ex)
@@ -116,12 +116,8 @@ internal sealed class HttpsManagerClient(
             var rest = read.Buffer;
             while (TryTake(ref rest, out var message))
             {
-                if (message.Assignments is { } assignments && assignments.Term > _epoch)
-                {
-                    _epoch = assignments.Term;
-                    SaveOrDefer(() => folder.SaveEpoch(assignments.Term));
-                }
-
+                if (message.Assignments is { } assignments)
+                    Follow(assignments);
                 yield return message;
             }
 
@@ -357,24 +353,33 @@ internal sealed class HttpsManagerClient(
                 ?? _route;
     }
 
+    // Before the worker sees the message: the manager takes its acknowledgement to mean that the addresses are stored.
+    private void Follow(Assignments assignments)
+    {
+        if (assignments.Term > _epoch)
+        {
+            _epoch = assignments.Term;
+            SaveOrDefer(() => folder.SaveEpoch(assignments.Term));
+        }
+
+        if (assignments.Term == _epoch && assignments.Managers is { } managers)
+            SaveManagers(managers.Addresses, helloResponse: null);
+    }
+
     // Managers and their CAs change: store the current ones for the time when the known ones are gone.
-    private void SaveManagers(WorkerHelloResponse helloResponse)
+    private void SaveManagers(IReadOnlyList<string> managers, WorkerHelloResponse? helloResponse)
     {
         lock (_lock)
         {
             var known = Credentials;
             var held = known.Authorities.ExportCertificatePems();
-            var response = ToJoinResponse(
-                known,
-                helloResponse.NodeName,
-                helloResponse.Authorities.Length > 0 ? helloResponse.Authorities : held,
-                helloResponse.Managers
-            );
+            var authorities = helloResponse is { Authorities.Length: > 0 } ? helloResponse.Authorities : held;
+            var response = ToJoinResponse(known, helloResponse?.NodeName ?? known.Name, authorities, managers);
             var isNews =
-                !helloResponse.Managers.SequenceEqual(known.Managers)
-                || helloResponse.NodeName != known.Name
-                || RemoveLineEndings(response.Authorities) != RemoveLineEndings(held);
-            if (helloResponse.Managers.Count == 0 || !isNews)
+                !managers.SequenceEqual(known.Managers)
+                || response.NodeName != known.Name
+                || RemoveLineEndings(authorities) != RemoveLineEndings(held);
+            if (managers.Count == 0 || !isNews)
                 return;
             // A new CA counts only once it is stored, because a rotation relies on that.
             Volatile.Write(ref _credentials, known with { Name = response.NodeName, Managers = response.Managers });

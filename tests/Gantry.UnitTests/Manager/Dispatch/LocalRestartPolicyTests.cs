@@ -22,7 +22,7 @@ public sealed class LocalRestartPolicyTests
         await rig.WaitUntilAsync(state => state.Tasks.Any(t => t.Service == "a"));
 
         var deployed = rig.Store.Current;
-        var assigned = NodeAssignments.CreateTask(deployed, deployed.Tasks.First(t => t.Service == "a"))!;
+        var assigned = AssignedTaskMapper.CreateTask(deployed, deployed.Tasks.First(t => t.Service == "a"))!;
 
         Assert.Equal(isAllowed, assigned.LocalRestartPolicy is not null);
     }

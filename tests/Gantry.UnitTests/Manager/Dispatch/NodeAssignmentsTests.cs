@@ -124,9 +124,95 @@ public sealed class NodeAssignmentsTests
         Run(lone, _there, address: null);
         var later = ClusterWideAssignments.Build(_tx.State, shared);
 
-        Assert.True(lastSent.IsUpToDate(later, _here.Id) && lastSent.HasSameDnsNames(later));
+        Assert.True(lastSent.IsUpToDate(later, _here.Id) && lastSent.HasSameDnsNames(later, _here.Id));
         Assert.False(NodeAssignments.Build(shared, _there.Id).IsUpToDate(later, _there.Id));
         Assert.Null(NodeAssignments.Build(later, _here.Id).ToIncrementalUpdate(lastSent, term: 1, version: 2));
+    }
+
+    [Fact]
+    public void A_new_service_on_another_node_does_not_wake_a_node()
+    {
+        var shared = ClusterWideAssignments.Build(_tx.State);
+        var lastSent = NodeAssignments.Build(shared, _here.Id);
+
+        Run(Service("lone"), _there, address: null);
+        var later = ClusterWideAssignments.Build(_tx.State, shared);
+
+        Assert.True(lastSent.IsUpToDate(later, _here.Id) && lastSent.HasSameDnsNames(later, _here.Id));
+    }
+
+    [Fact]
+    public void A_task_is_sent_again_when_it_is_no_longer_the_only_replica()
+    {
+        _tx.Put(_web with { FileSpec = _web.FileSpec with { Replicas = 1 } });
+        var shared = ClusterWideAssignments.Build(_tx.State, managers: ["https://m1"]);
+        var feed = CreateFeed(readsDeltas: true);
+        feed.BuildNextMessage(shared, Ct);
+
+        _tx.Put(_web with { FileSpec = _web.FileSpec with { Replicas = 3 } });
+        var update = feed.BuildNextMessage(
+            ClusterWideAssignments.Build(_tx.State, shared, ["https://m1"]),
+            Ct
+        )?.Assignments;
+
+        Assert.False(Assert.Single(update?.Tasks ?? []).IsOnlyReplica);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Only_a_changed_port_is_sent_to_a_worker_that_reads_deltas(bool readsDeltas)
+    {
+        _tx.Put(
+            _web with
+            {
+                FileSpec = _web.FileSpec with { Ports = [new PublishedPort(Target: 80, Published: 8080)] },
+            }
+        );
+        _tx.Put(_db with { FileSpec = _db.FileSpec with { Ports = [new PublishedPort(Target: 81, Published: 8081)] } });
+        var shared = ClusterWideAssignments.Build(_tx.State, managers: ["https://m1"]);
+        var feed = CreateFeed(readsDeltas);
+        feed.BuildNextMessage(shared, Ct);
+
+        Run(_web, _here, "10.128.0.3");
+        var update = feed.BuildNextMessage(
+            ClusterWideAssignments.Build(_tx.State, shared, ["https://m1"]),
+            Ct
+        )?.Assignments;
+
+        var routes = update?.Routes ?? update?.Deltas?.Routes?.Inserted.Select(inserted => inserted.Item) ?? [];
+        Assert.Equal(readsDeltas ? [8080] : [8081, 8080], routes.Select(route => route.Published));
+    }
+
+    [Fact]
+    public void A_node_knows_a_new_manager_once_it_has_acknowledged_the_assignments_with_it()
+    {
+        var feed = CreateFeed(readsDeltas: true);
+        var shared = ClusterWideAssignments.Build(_tx.State, managers: ["https://m1"]);
+        feed.BuildNextMessage(shared, Ct);
+
+        var update = feed.BuildNextMessage(
+            ClusterWideAssignments.Build(_tx.State, shared, ["https://m1", "https://m2"]),
+            Ct
+        )?.Assignments;
+
+        Assert.Equal(["https://m1", "https://m2"], update?.Managers?.Addresses ?? []);
+        Assert.False(feed.KnowsManager("https://m2"));
+        feed.Acknowledge(update!.Version);
+        Assert.True(feed.KnowsManager("https://m2"));
+    }
+
+    [Fact]
+    public void A_worker_of_the_previous_release_learns_a_new_manager_in_a_new_session()
+    {
+        var feed = CreateFeed(readsDeltas: false);
+        var shared = ClusterWideAssignments.Build(_tx.State, managers: ["https://m1"]);
+        feed.BuildNextMessage(shared, Ct);
+
+        var later = ClusterWideAssignments.Build(_tx.State, shared, ["https://m1", "https://m2"]);
+
+        Assert.False(feed.IsUpToDate(later));
+        Assert.False(Assert.Throws<WorkerConnectionException>(() => feed.BuildNextMessage(later, Ct)).IsRefused);
     }
 
     [Fact]
@@ -274,6 +360,18 @@ public sealed class NodeAssignmentsTests
 
         applied.Acknowledge(2);
         Assert.True(applied.HasApplied(20) && applied.IsUpToDate);
+    }
+
+    private AssignmentUpdateBuilder CreateFeed(bool readsDeltas)
+    {
+        var hello = new WorkerHello(_here.Id, _here.Name, _here.Address, 0, 0, _here.Facts)
+        {
+            ReadsDeltas = readsDeltas,
+        };
+        return new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(TimeProvider.System), TimeProvider.System)
+        {
+            Registration = new WorkerRegistration(hello, new AssignedManagers(["https://m1"], IsPromoted: false)),
+        };
     }
 
     /// <summary>Gives the network a subnet on each node.</summary>

@@ -1,6 +1,7 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Orchestration.Endpoints;
+using Gantry.Manager.State;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
@@ -72,7 +73,12 @@ public sealed class NodeAddressBlockAllocatorTests
             string.Join(
                 "; ",
                 rig.State.Nodes.Select(n =>
-                    string.Join(' ', SharedSubnetAddressMap.Build(rig.State).GetIpv6Ranges(n.Id))
+                    string.Join(
+                        ' ',
+                        SharedSubnetAddressMap
+                            .None.Update(SnapshotChanges.Find(Snapshot.Empty, rig.State))
+                            .GetIpv6Ranges(n.Id)
+                    )
                 )
             )
         );
@@ -122,6 +128,11 @@ public sealed class NodeAddressBlockAllocatorTests
     private static string LeadingTo(ChangeRig rig) =>
         string.Join(
             "; ",
-            rig.State.Nodes.Select(n => string.Join(' ', SharedSubnetAddressMap.Build(rig.State).GetRanges(n.Id)))
+            rig.State.Nodes.Select(n =>
+                string.Join(
+                    ' ',
+                    SharedSubnetAddressMap.None.Update(SnapshotChanges.Find(Snapshot.Empty, rig.State)).GetRanges(n.Id)
+                )
+            )
         );
 }

@@ -225,7 +225,7 @@ public sealed class EndpointsTests
         Assert.Equal(["www", "shop", "my-web"], Answers(Front).Aliases);
         Assert.Equal(
             ["my-web", "site"],
-            NetworkServiceAddresses.Build(_tx.State).GetEndpoints(Back).Single(s => s.Service == "web").Aliases
+            ServiceRoutingTables.Build(_tx.State).Names.GetEndpoints(Back).Single(s => s.Service == "web").Aliases
         );
     }
 
@@ -308,7 +308,7 @@ public sealed class EndpointsTests
     {
         Replica(1, "10.128.0.2");
 
-        Assert.Empty(NetworkServiceAddresses.Build(_tx.State).GetEndpoints("shop_other"));
+        Assert.Empty(ServiceRoutingTables.Build(_tx.State).Names.GetEndpoints("shop_other"));
     }
 
     [Fact]
@@ -333,18 +333,18 @@ public sealed class EndpointsTests
             }
         );
         var task = Replica(1, "10.128.0.2");
-        var before = NetworkServiceAddresses.Build(_tx.State);
+        var before = ServiceRoutingTables.Build(_tx.State);
 
         Replica(2, "10.128.0.3", TaskState.Preparing);
         _tx.Put(_node with { Usage = new NodeResourceUsage(0.5, 0) });
-        var unchanged = NetworkServiceAddresses.Build(_tx.State, before);
+        var unchanged = ServiceRoutingTables.Build(_tx.State, before);
         _tx.Put(task with { Desired = DesiredTaskState.Shutdown });
-        var changed = NetworkServiceAddresses.Build(_tx.State, unchanged);
+        var changed = ServiceRoutingTables.Build(_tx.State, unchanged);
 
-        Assert.Same(before.GetEndpoints(Front), unchanged.GetEndpoints(Front));
-        Assert.NotSame(before.GetEndpoints(Front), changed.GetEndpoints(Front));
-        Assert.Same(before.GetEndpoints(Back), changed.GetEndpoints(Back));
-        Assert.Empty(changed.GetEndpoints(Front)[0].Replicas);
+        Assert.Same(before.Names.GetEndpoints(Front), unchanged.Names.GetEndpoints(Front));
+        Assert.NotSame(before.Names.GetEndpoints(Front), changed.Names.GetEndpoints(Front));
+        Assert.Same(before.Names.GetEndpoints(Back), changed.Names.GetEndpoints(Back));
+        Assert.Empty(changed.Names.GetEndpoints(Front)[0].Replicas);
     }
 
     [Theory]
@@ -366,17 +366,17 @@ public sealed class EndpointsTests
     {
         Replica(1, "10.128.0.2");
         var other = AddReplicaOnOtherNode(2);
-        var before = NetworkServiceAddresses.Build(_tx.State);
+        var before = ServiceRoutingTables.Build(_tx.State);
 
         _tx.Put(_node with { State = state });
-        var silent = NetworkServiceAddresses.Build(_tx.State, before);
+        var silent = ServiceRoutingTables.Build(_tx.State, before);
         var backends = Assert.Single(GetRoutes(other)).Backends;
         _tx.Put(_node);
-        var back = NetworkServiceAddresses.Build(_tx.State, silent);
+        var back = ServiceRoutingTables.Build(_tx.State, silent);
 
-        Assert.Equal(["10.128.64.2"], silent.GetEndpoints(Front)[0].Replicas.Select(r => r.Address));
+        Assert.Equal(["10.128.64.2"], silent.Names.GetEndpoints(Front)[0].Replicas.Select(r => r.Address));
         Assert.Equal(["10.128.64.2"], backends.Select(b => b.Address));
-        Assert.Equal(["10.128.0.2", "10.128.64.2"], back.GetEndpoints(Front)[0].Replicas.Select(r => r.Address));
+        Assert.Equal(["10.128.0.2", "10.128.64.2"], back.Names.GetEndpoints(Front)[0].Replicas.Select(r => r.Address));
     }
 
     [Theory]
@@ -414,12 +414,12 @@ public sealed class EndpointsTests
     {
         Replica(1, "10.128.0.2");
         _tx.Put(_node with { State = NodeState.Down });
-        var silent = NetworkServiceAddresses.Build(_tx.State);
+        var silent = ServiceRoutingTables.Build(_tx.State);
 
         _tx.Put(_node with { State = NodeState.EngineDown, HasUnseenTasks = true });
 
-        Assert.Single(silent.GetEndpoints(Front)[0].Replicas);
-        Assert.Empty(NetworkServiceAddresses.Build(_tx.State, silent).GetEndpoints(Front)[0].Replicas);
+        Assert.Single(silent.Names.GetEndpoints(Front)[0].Replicas);
+        Assert.Empty(ServiceRoutingTables.Build(_tx.State, silent).Names.GetEndpoints(Front)[0].Replicas);
     }
 
     [Theory]
@@ -469,12 +469,10 @@ public sealed class EndpointsTests
     private List<string> Backends() => [.. Assert.Single(GetRoutes(_node)).Backends.Select(b => b.Address)];
 
     private IReadOnlyList<AssignedPortRoute> GetRoutes(Node node) =>
-        PublishedPortRoutes
-            .Build(_tx.State, ServiceEndpoints.Build(_tx.State, DnsPublishedNodes.Build(_tx.State, before: null)))
-            .GetForNode(node.Id);
+        ServiceRoutingTables.Build(_tx.State).Ports.GetForNode(node.Id);
 
     private ServiceNetworkEndpoints Answers(string network) =>
-        Assert.Single(NetworkServiceAddresses.Build(_tx.State).GetEndpoints(network));
+        Assert.Single(ServiceRoutingTables.Build(_tx.State).Names.GetEndpoints(network));
 
     private ServiceTask Replica(
         int slot,

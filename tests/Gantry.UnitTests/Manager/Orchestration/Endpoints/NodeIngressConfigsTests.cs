@@ -16,7 +16,7 @@ public sealed class NodeIngressConfigsTests
     private readonly Transaction _tx = SampleObjects.Draft();
     private readonly Node _node;
     private readonly Service _service;
-    private ServiceEndpoints? _endpoints;
+    private ServiceRoutingTables? _tables;
 
     public NodeIngressConfigsTests()
     {
@@ -54,11 +54,11 @@ public sealed class NodeIngressConfigsTests
     {
         var before = Routes();
         _tx.Put(_node with { Usage = new NodeResourceUsage(0.5, 5) });
-        Assert.Same(before.Mark, Routes(before).Mark);
+        Assert.Same(before.Mark, Routes().Mark);
 
         _tx.Put(_node with { Labels = new Dictionary<string, string> { [NodeIngressConfigs.NodeLabel] = "false" } });
 
-        Assert.NotSame(before.Mark, Routes(before).Mark);
+        Assert.NotSame(before.Mark, Routes().Mark);
         Assert.Empty(Config().Services);
     }
 
@@ -84,16 +84,7 @@ public sealed class NodeIngressConfigsTests
 
     private IngressConfig Config() => Routes().GetForNode(_node.Id);
 
-    private NodeIngressConfigs Routes(NodeIngressConfigs? before = null) =>
-        NodeIngressConfigs.Build(
-            _tx.State,
-            _endpoints = ServiceEndpoints.Build(
-                _tx.State,
-                DnsPublishedNodes.Build(_tx.State, before: null),
-                _endpoints
-            ),
-            before
-        );
+    private NodeIngressConfigs Routes() => (_tables = ServiceRoutingTables.Build(_tx.State, _tables)).Ingress;
 
     private void Replica(int slot, string address, TaskHealth health)
     {
