@@ -31,6 +31,7 @@ Benchmark[] all =
     ServerUnderStrain.Benchmark,
     OpenPages.Benchmark,
     SessionScale.Benchmark,
+    Growth.Benchmark,
     FiftyNodes.Benchmark,
     AlertSpeed.Benchmark,
     NodeLossSpeed.Benchmark,

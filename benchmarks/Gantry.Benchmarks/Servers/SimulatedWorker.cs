@@ -114,7 +114,10 @@ internal sealed class SimulatedWorker : IAsyncDisposable
             WorkerProtocolVersion.Oldest,
             WorkerProtocolVersion.Newest,
             Facts
-        );
+        )
+        {
+            ReadsDeltas = true,
+        };
         await manager.CallAsync<WorkerHello, WorkerHelloResponse>(HttpMethod.Post, Path("hello"), hello, session.Token);
         List<Task> parts =
         [
