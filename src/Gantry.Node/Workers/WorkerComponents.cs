@@ -144,17 +144,14 @@ internal sealed class WorkerComponents : IDisposable
             logs.CreateLogger<KeptLogStore>()
         );
         var logSaver = new ContainerLogSaver(engine, keptLogs, time, logs.CreateLogger<ContainerLogSaver>());
-        var volumes = new NodeVolumeProvisioner(engine, clusterId)
-        {
-            SaveLogAsync = (container, ct) => logSaver.SaveAsync(container, task: null, ct),
-        };
+        var volumes = new NodeVolumeProvisioner(engine, clusterId, logSaver);
         _context = new TaskRunnerContext(
             engine,
             clusterId,
             images,
             networks,
             volumes,
-            new ProbeRunner(engine, time) { IsListening = network.IsListening },
+            new ProbeRunner(engine, network, time),
             new TaskStatusOutbox(),
             new ConcurrencyGate(StartsPerCore * Environment.ProcessorCount),
             Identity
@@ -186,16 +183,12 @@ internal sealed class WorkerComponents : IDisposable
             ),
             Contact = Contact,
             SavedTasks = stateFiles.Tasks,
-            SaveLogAsync = logSaver.SaveAsync,
-            AnswersHttpAsync = network.AnswersHttpAsync,
+            HostNetwork = network,
+            Processes = new HostProcesses(usageReader, platform.Process),
             HostFolders = new HostFolderInspector(platform.Root, time),
+            LogSaver = logSaver,
             Published = published,
-            StartOnSeveralNetworks = dns.Starting.TrackAsync,
-            HasProcess = container => usageReader.IsRunning(container.Pid, container.Id),
-            WhenProcessEnds = platform.Process.WatchExit,
-            ConnectionsOf = network.CountConnections,
-            ReadPorts = network.ReadPorts,
-            ForgetConnections = network.ForgetEndedConnections,
+            StartingDnsClients = dns.Starting,
         };
         Tasks = new NodeTaskReconciler(_context, Routes.Follow, time, logs.CreateLogger<NodeTaskReconciler>());
         Engine = new EngineWatcher(_context, Tasks, time, logs.CreateLogger<EngineWatcher>());

@@ -5,13 +5,14 @@ using Gantry.Model.Services;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
+using Gantry.Worker.Networking;
 
 namespace Gantry.Worker.Probes;
 
 /// <summary>
 /// Runs a single probe against a container: HTTP, TCP, or a command inside it. Failures are results, not exceptions.
 /// </summary>
-internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposable
+internal sealed class ProbeRunner(IEngine engine, IHostNetwork network, TimeProvider time) : IDisposable
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
@@ -21,9 +22,6 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
 
     private readonly HttpClient _http = CreateHttpClient();
     private readonly CommandProbe _commands = new(engine, time);
-
-    /// <inheritdoc cref="Networking.IHostNetwork.IsListening"/>
-    public Func<int, bool> IsListening { private get; init; } = static _ => true;
 
     /// <summary>
     /// Waits until a new container listens on a port. A check that comes before the program can break
@@ -35,7 +33,10 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
     public async Task WaitForStartAsync(ObservedTaskContainer container, TimeSpan? interval, CancellationToken ct)
     {
         var start = time.GetTimestamp();
-        while (!IsListening(container.Pid) || (container.SharesNetwork && time.GetElapsedTime(start) < StartInterval))
+        while (
+            !network.IsListening(container.Pid)
+            || (container.SharesNetwork && time.GetElapsedTime(start) < StartInterval)
+        )
         {
             if (time.GetElapsedTime(start) >= interval)
                 return;

@@ -39,7 +39,7 @@ internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider 
         )
             await Task.Delay(CheckInterval, time, ct);
         if (!await IsIdleAsync(desired, container, ct))
-            context.ForgetConnections(container.Addresses);
+            context.HostNetwork.ForgetEndedConnections(container.Addresses);
     }
 
     /// <returns>False if the timeout was reached.</returns>
@@ -58,7 +58,7 @@ internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider 
             // Check twice. Reading thousands of closed connections is slow, and can miss a connection that opens
             // meanwhile.
             var now = time.GetTimestamp();
-            if (ReceivesTraffic(desired(), container) || context.ConnectionsOf(container.Pid) > 0)
+            if (ReceivesTraffic(desired(), container) || context.HostNetwork.CountConnections(container.Pid) > 0)
                 idleSince = null;
             else if (
                 idleSince is { } first
@@ -79,5 +79,6 @@ internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider 
     // Check the kernel's flows before the sockets. A client whose handshake completes during the first check is then
     // found by the second.
     private bool IsStillIdle(ObservedTaskContainer container) =>
-        !context.ForgetConnections(container.Addresses) && context.ConnectionsOf(container.Pid) == 0;
+        !context.HostNetwork.ForgetEndedConnections(container.Addresses)
+        && context.HostNetwork.CountConnections(container.Pid) == 0;
 }

@@ -21,8 +21,7 @@ internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogge
     )
     {
         var reserved = context
-            .GetRunners()
-            .SelectMany(runner => runner.ReservedAddresses)
+            .Runners.Current.SelectMany(runner => runner.ReservedAddresses)
             .ToLookup(a => a.Network, a => a.Address);
         var networks = await context.Networks.AssignAddressesAsync(task, reserved, ct);
         task = task with { Container = task.Container with { Networks = networks } };

@@ -68,7 +68,7 @@ internal sealed class InitContainerRunner(
         )
         {
             await context.Engine.Containers.StopAsync(container.Id, task.Container.EffectiveStopGracePeriod, ct);
-            await context.SaveLogAsync(container.Id, task, ct);
+            await context.LogSaver.SaveAsync(container.Id, task, ct);
             await context.Engine.Containers.RemoveAsync(container.Id, force: true, volumes: true, ct);
         }
     }
@@ -127,7 +127,7 @@ internal sealed class InitContainerRunner(
     private async Task<int> RunToEndAsync(string name, CancellationToken ct)
     {
         if ((await InspectAsync(name, ct)).Phase == ContainerPhase.Created)
-            await context.StartOnSeveralNetworks(() => context.Engine.Containers.StartAsync(name, ct));
+            await context.StartingDnsClients.TrackAsync(() => context.Engine.Containers.StartAsync(name, ct));
         try
         {
             Addresses = (await InspectAsync(name, ct)).Addresses;

@@ -180,7 +180,7 @@ internal sealed partial class LocalRestarter
         var answers =
             rules.MayServeWhileUnhealthy
             && container is { Addresses: [var own, ..] }
-            && await _context.AnswersHttpAsync(container.Pid, own.Address, rules.ServedPorts ?? [], ct);
+            && await _context.HostNetwork.AnswersHttpAsync(container.Pid, own.Address, rules.ServedPorts ?? [], ct);
         return status with { AnswersHttp = answers, RestartRequestedAt = Ask(task) };
     }
 
@@ -369,7 +369,7 @@ internal sealed partial class LocalRestarter
             return null;
         return (
             from dependency in task.RestartRules?.DependsOn ?? []
-            from runner in _context.GetRunners()
+            from runner in _context.Runners.Current
             where (runner.Wanted.Stack, runner.Wanted.Service) == (task.Stack, dependency.Service)
             where runner.IsAboutToReach(dependency.Condition)
             select runner
@@ -378,7 +378,7 @@ internal sealed partial class LocalRestarter
 
     private TaskRunner? FindHost(AssignedTask task) =>
         task.HostContainer is { } name
-            ? _context.GetRunners().FirstOrDefault(runner => runner.Wanted.ContainerName == name)
+            ? _context.Runners.Current.FirstOrDefault(runner => runner.Wanted.ContainerName == name)
             : null;
 
     private DateTimeOffset GetEnd(ObservedTaskContainer container) =>

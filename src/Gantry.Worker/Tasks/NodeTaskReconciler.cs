@@ -40,12 +40,11 @@ internal sealed partial class NodeTaskReconciler(
     private readonly OrphanContainerRemover _orphans = new(context, log);
     private bool _hasFullSet;
     private bool _isRestored;
-    private volatile IReadOnlyList<TaskRunner> _current = [];
 
     /// <summary>The current runners, for streams and usage.</summary>
-    public IReadOnlyList<TaskRunner> Current => _current;
+    public IReadOnlyList<TaskRunner> Current => context.Runners.Current;
 
-    public TaskRunner? Find(TaskId id) => _current.FirstOrDefault(r => r.Id == id);
+    public TaskRunner? Find(TaskId id) => context.Runners.Find(id);
 
     /// <summary>Waits if the inbox is full: the session slows down, but nothing is lost.</summary>
     public ValueTask PostAsync(NodeTaskReconcilerMessage input, CancellationToken ct) =>
@@ -53,8 +52,6 @@ internal sealed partial class NodeTaskReconciler(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        context.Handover.FindDesired = id => Find(id)?.Wanted.Desired;
-        context.GetRunners = () => _current;
         var (ticking, published) = (RunResyncTimerAsync(stoppingToken), FollowPublishedAsync(stoppingToken));
         await foreach (var input in _inputs.Reader.ReadAllAsync(stoppingToken))
         {
@@ -103,7 +100,7 @@ internal sealed partial class NodeTaskReconciler(
         while (true)
         {
             var change = context.Published.Change;
-            foreach (var runner in _current)
+            foreach (var runner in Current)
                 runner.CheckPublished();
             await change.WaitAsync(ct);
         }
@@ -138,7 +135,7 @@ internal sealed partial class NodeTaskReconciler(
         }
 
         DropFinished();
-        _current = [.. _runners.Values.Select(r => r.Runner)];
+        context.Runners.Replace(_runners.Values.Select(r => r.Runner));
 
         // Until then the saved DNS clients are right, because restarted containers keep their addresses.
         if (!_hasFullSet)
@@ -161,7 +158,7 @@ internal sealed partial class NodeTaskReconciler(
 
     private List<DnsClientContainer> GetResolverClients() =>
         [
-            .. from runner in _current
+            .. from runner in Current
             let spec = runner.Wanted.Container
             let addresses = runner.ClientAddresses
             let isChecked = spec.Networks.Count > 0
@@ -247,7 +244,7 @@ internal sealed partial class NodeTaskReconciler(
         var runner = new TaskRunner(task, containers?.GetValueOrDefault(task.Id), context, OnTaskStarted, time, log);
 
         // Add the runner before it starts: it must be registered by the time the task is reported as running.
-        _current = [.. _current, runner];
+        context.Runners.Add(runner);
         _runners[task.Id] = new RunningTask(runner, RunAsync(runner, ct));
     }
 

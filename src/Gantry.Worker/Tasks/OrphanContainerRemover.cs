@@ -47,7 +47,7 @@ internal sealed partial class OrphanContainerRemover(TaskRunnerContext context, 
         try
         {
             await StopAsync(context.Engine, container, ct);
-            await context.SaveLogAsync(container, null, ct);
+            await context.LogSaver.SaveAsync(container, null, ct);
             await context.Engine.Containers.RemoveAsync(container, force: true, volumes: true, ct);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)

@@ -46,7 +46,7 @@ internal sealed class RestartPreparer(TaskRunnerContext context)
     /// <summary>Whether another container has taken over the slot. A data folder from a backup still names the older one.</summary>
     public async Task<bool> IsSupersededAsync(AssignedTask task, ObservedTaskContainer exited, CancellationToken ct)
     {
-        var known = context.GetRunners().Select(runner => runner.Container?.Id).ToHashSet();
+        var known = context.Runners.Current.Select(runner => runner.Container?.Id).ToHashSet();
         var ofStack = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Stack}={task.Stack}");
         foreach (var other in await Engine.Containers.ListAsync(ofStack, all: true, ct))
         {

@@ -68,7 +68,7 @@ internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider t
     private TaskPorts? Read(AssignedTask task, ObservedTaskContainer container, HashSet<int> wanted)
     {
         var found = HostKernelRuntimes.Contains(task.Container.Runtime)
-            ? context.ReadPorts(container.Pid, wanted)
+            ? context.HostNetwork.ReadPorts(container.Pid, wanted)
             : new TaskPorts { Listening = [.. wanted] };
         if (found is null)
             return null;

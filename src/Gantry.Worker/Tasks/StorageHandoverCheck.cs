@@ -1,4 +1,3 @@
-using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Wire;
@@ -16,7 +15,7 @@ namespace Gantry.Worker.Tasks;
 /// renamed service may still be stopping. Swarm, Compose or an earlier cluster may also still run a service that uses
 /// the volume.
 /// </remarks>
-internal sealed class StorageHandoverCheck(IEngine engine, string clusterId)
+internal sealed class StorageHandoverCheck(IEngine engine, string clusterId, TaskRunnerSet runners)
 {
     /// <summary>How long to wait before asking again.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
@@ -28,9 +27,6 @@ internal sealed class StorageHandoverCheck(IEngine engine, string clusterId)
         GantryObjectLabels.Service,
         GantryObjectLabels.Slot,
     ];
-
-    /// <summary>Returns the desired state of a task on this node; null if it is not assigned.</summary>
-    public Func<TaskId, DesiredTaskState?> FindDesired { get; set; } = static _ => null;
 
     /// <returns>What the task waits for, for display; null if it may start.</returns>
     /// <exception cref="EngineException">The engine does not answer.</exception>
@@ -96,14 +92,20 @@ internal sealed class StorageHandoverCheck(IEngine engine, string clusterId)
     private MountPoint? FindSharedMount(ContainerSummary own, ContainerSummary other)
     {
         var isSameSlot = IsSameSlot(own, other);
-        var task = GantryObjectLabels.FindTaskId(other.Labels)
-            ?? GantryObjectLabels.FindTaskId(other.Labels, GantryObjectLabels.InitForTask);
-        if (!isSameSlot && task is { } id && FindDesired(id) <= DesiredTaskState.Running)
+        if (!isSameSlot && IsStaying(other))
             return null;
         return own
             .Mounts.Where(m =>
                 m.Writable && (m.Type == "volume" || (m.Type == "bind" && (isSameSlot || HasSameFolder(other, m))))
             )
             .FirstOrDefault(m => other.Mounts.Any(o => o.Writable && (o.Name ?? o.Source) == (m.Name ?? m.Source)));
+    }
+
+    /// <summary>Whether the container belongs to a task of this node that is not being stopped.</summary>
+    private bool IsStaying(ContainerSummary container)
+    {
+        var task = GantryObjectLabels.FindTaskId(container.Labels)
+            ?? GantryObjectLabels.FindTaskId(container.Labels, GantryObjectLabels.InitForTask);
+        return task is { } id && runners.Find(id)?.Wanted.Desired <= DesiredTaskState.Running;
     }
 }

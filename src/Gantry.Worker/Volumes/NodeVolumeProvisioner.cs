@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Gantry.Model.Services;
 using Gantry.Model.Threading;
 using Gantry.Model.Volumes;
+using Gantry.Worker.ContainerLogs;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
@@ -15,7 +16,7 @@ namespace Gantry.Worker.Volumes;
 /// <item>No container is removed to free a volume, except those of this cluster that have exited.</item>
 /// </list>
 /// </remarks>
-internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
+internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId, ContainerLogSaver logSaver)
 {
     // Both lists are stored in the node's record; a thousand names add at most about 64 kB.
     private const int MaxReported = 1_000;
@@ -29,9 +30,6 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
 
     /// <summary>Like <see cref="NodeNetworkProvisioner.NextCreation"/>, for volumes.</summary>
     public Task NextCreation => _created.Next;
-
-    /// <summary>Saves the log of a container that is removed to free a volume.</summary>
-    public Func<string, CancellationToken, Task> SaveLogAsync { get; init; } = static (_, _) => Task.CompletedTask;
 
     public VolumeMarkers Markers { get; } = new();
 
@@ -267,7 +265,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
         // These containers are only kept for their logs.
         foreach (var ended in users)
         {
-            await SaveLogAsync(ended.Id, ct);
+            await logSaver.SaveAsync(ended.Id, task: null, ct);
             await engine.Containers.RemoveAsync(ended.Id, force: false, volumes: true, ct);
         }
 

@@ -4,10 +4,14 @@ using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Testing.Docker;
 using Gantry.Testing.Engine;
+using Gantry.Testing.Machine;
 using Gantry.Wire;
 using Gantry.Worker.Concurrency;
+using Gantry.Worker.ContainerLogs;
+using Gantry.Worker.Dns;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
+using Gantry.Worker.Networking;
 using Gantry.Worker.Probes;
 using Gantry.Worker.ProjectFiles;
 using Gantry.Worker.StateFiles;
@@ -41,14 +45,25 @@ internal sealed class RealWorker : IAsyncDisposable
             TimeProvider.System,
             NullLogger<NodeImagePuller>.Instance
         );
-        var volumes = new NodeVolumeProvisioner(engine, _cluster);
+        var keptLogs = new KeptLogStore(
+            "/none",
+            LogRetention.Default with
+            {
+                MaxAge = TimeSpan.Zero,
+            },
+            TimeProvider.System,
+            NullLogger.Instance
+        );
+        var logSaver = new ContainerLogSaver(engine, keptLogs, TimeProvider.System, NullLogger.Instance);
+        var volumes = new NodeVolumeProvisioner(engine, _cluster, logSaver);
+        var network = new ScriptedHostNetwork();
         Node = new TaskRunnerContext(
             engine,
             _cluster,
             images,
             new NodeNetworkProvisioner(engine, _cluster, UsedSubnetDetector.GetInterfaceRanges, _ => { }),
             volumes,
-            new ProbeRunner(engine, TimeProvider.System),
+            new ProbeRunner(engine, network, TimeProvider.System),
             new TaskStatusOutbox(),
             new ConcurrencyGate(4),
             new WorkerIdentity(_ids.CreateNodeId(), "here", "127.0.0.1")
@@ -82,6 +97,12 @@ internal sealed class RealWorker : IAsyncDisposable
             Files = new TaskSecretFiles($"/run/gantry/files/{_cluster}", (_, _, _, _) =>
                 Task.FromResult<SecretValue?>(null)
             ),
+            HostNetwork = network,
+            Processes = new ScriptedHostProcesses(),
+            HostFolders = new HostFolderInspector("/", TimeProvider.System),
+            LogSaver = logSaver,
+            Published = new PublishedBackendAddresses(),
+            StartingDnsClients = new StartingDnsClients(TimeProvider.System),
         };
         Tasks = new NodeTaskReconciler(Node, _ => { }, TimeProvider.System, NullLogger<NodeTaskReconciler>.Instance);
     }

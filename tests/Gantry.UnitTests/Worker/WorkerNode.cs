@@ -1,13 +1,14 @@
-using System.Collections.Concurrent;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Testing;
 using Gantry.Testing.Engine;
+using Gantry.Testing.Machine;
 using Gantry.UnitTests.Manager.State;
 using Gantry.Wire;
 using Gantry.Worker.Concurrency;
+using Gantry.Worker.ContainerLogs;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
@@ -47,14 +48,24 @@ internal sealed class WorkerNode : IAsyncDisposable
             Time,
             NullLogger<NodeImagePuller>.Instance
         );
-        var volumes = new NodeVolumeProvisioner(Engine, Cluster);
+        var keptLogs = new KeptLogStore(
+            "/none",
+            LogRetention.Default with
+            {
+                MaxAge = TimeSpan.Zero,
+            },
+            Time,
+            NullLogger.Instance
+        );
+        var logSaver = new ContainerLogSaver(Engine, keptLogs, Time, NullLogger.Instance);
+        var volumes = new NodeVolumeProvisioner(Engine, Cluster, logSaver);
         Node = new TaskRunnerContext(
             Engine,
             Cluster,
             images,
             new NodeNetworkProvisioner(Engine, Cluster, () => Interfaces, Learn),
             volumes,
-            new ProbeRunner(Engine, Time),
+            new ProbeRunner(Engine, Network, Time),
             new TaskStatusOutbox(),
             new ConcurrencyGate(4),
             new WorkerIdentity(IdGenerator.CreateSeeded(8).CreateNodeId(), "n1", "192.0.2.1")
@@ -74,10 +85,12 @@ internal sealed class WorkerNode : IAsyncDisposable
                     Secrets.GetValueOrDefault((kind, name, version)) is { } value ? new SecretValue(value) : null
                 )
             ),
-            ConnectionsOf = _ => Connections,
-            ForgetConnections = _ => IsSomebodyConnecting,
-            HasProcess = container => !DeadProcesses.Contains(container.Pid),
-            WhenProcessEnds = (pid, onEnded) => ProcessEnds[pid] = onEnded,
+            HostNetwork = Network,
+            Processes = Processes,
+            HostFolders = new HostFolderInspector("/", TimeProvider.System),
+            LogSaver = logSaver,
+            Published = new PublishedBackendAddresses(),
+            StartingDnsClients = new StartingDnsClients(Time),
         };
         Tasks = new NodeTaskReconciler(Node, Moved.Add, Time, NullLogger<NodeTaskReconciler>.Instance);
     }
@@ -91,20 +104,12 @@ internal sealed class WorkerNode : IAsyncDisposable
     /// <summary>Ranges that the machine's interfaces have.</summary>
     public List<string> Interfaces { get; } = [];
 
-    /// <summary>The PIDs of processes that no longer exist.</summary>
-    public ConcurrentBag<int> DeadProcesses { get; } = [];
+    public ScriptedHostNetwork Network { get; } = new();
 
-    /// <summary>What to call when a process has ended, by PID.</summary>
-    public ConcurrentDictionary<int, Action> ProcessEnds { get; } = [];
-
-    /// <summary>Open connections to each container.</summary>
-    public int Connections { get; set; }
+    public ScriptedHostProcesses Processes { get; } = new();
 
     /// <summary>Returns the folder with a task's secrets.</summary>
     public string GetFiles(AssignedTask task) => Path.Combine(_files, task.Id.ToString());
-
-    /// <summary>Whether a client's first packet is on its way to a container.</summary>
-    public bool IsSomebodyConnecting { get; set; }
 
     public ManualTime Time { get; } = new();
 

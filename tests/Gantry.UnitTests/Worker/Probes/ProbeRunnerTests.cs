@@ -4,6 +4,7 @@ using System.Text;
 using Gantry.Model.Services;
 using Gantry.Testing;
 using Gantry.Testing.Engine;
+using Gantry.Testing.Machine;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
@@ -21,7 +22,7 @@ public sealed class ProbeRunnerTests : IDisposable
     public ProbeRunnerTests()
     {
         _engine = new SimulatedEngine(_time, "n1");
-        _probeRunner = new ProbeRunner(_engine, _time);
+        _probeRunner = new ProbeRunner(_engine, new ScriptedHostNetwork(), _time);
         _listener.Start();
     }
 

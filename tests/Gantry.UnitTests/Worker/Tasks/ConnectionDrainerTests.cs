@@ -7,7 +7,7 @@ namespace Gantry.UnitTests.Worker.Tasks;
 /// <summary>Tests that a task completes in-flight requests before it is replaced.</summary>
 public sealed class ConnectionDrainerTests : IAsyncDisposable
 {
-    private readonly WorkerNode _worker = new() { Connections = 1 };
+    private readonly WorkerNode _worker = new() { Network = { Connections = 1 } };
 
     [Fact]
     public async Task A_draining_task_stops_once_its_connections_have_closed()
@@ -17,7 +17,7 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(30));
         Assert.Equal(TaskState.Running, _worker.FindStatus(task.Id)?.State);
 
-        _worker.Connections = 0;
+        _worker.Network.Connections = 0;
         await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Shutdown);
     }
 
@@ -48,7 +48,7 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
     [Fact]
     public async Task A_draining_task_keeps_running_while_published_ports_route_to_it()
     {
-        _worker.Connections = 0;
+        _worker.Network.Connections = 0;
         var (runner, task) = await RunAsync();
         var address = Assert.Single(runner.Container!.Addresses).Address;
         _worker.Node.Published.Set(new HashSet<string> { address });
@@ -63,7 +63,7 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
     [Fact]
     public async Task A_draining_task_keeps_running_while_other_nodes_route_to_it()
     {
-        _worker.Connections = 0;
+        _worker.Network.Connections = 0;
         var (runner, task) = await RunAsync();
         runner.SetDesired(
             task with
@@ -104,14 +104,14 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
     [Fact]
     public async Task A_draining_task_keeps_running_while_the_first_packet_of_a_client_is_in_flight()
     {
-        _worker.Connections = 0;
-        _worker.IsSomebodyConnecting = true;
+        _worker.Network.Connections = 0;
+        _worker.Network.IsSomebodyConnecting = true;
         var (runner, task) = await RunAsync();
         runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown, DrainFor = TimeSpan.FromMinutes(1) });
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(10));
         Assert.Equal(TaskState.Running, _worker.FindStatus(task.Id)?.State);
 
-        _worker.IsSomebodyConnecting = false;
+        _worker.Network.IsSomebodyConnecting = false;
         await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Shutdown);
     }
 

@@ -39,11 +39,11 @@ public sealed class EngineAwayTests : IAsyncDisposable
         await _worker.AdvanceUntilAsync(() => IsReached(dead) && IsReached(alive));
 
         _worker.Engine.GoDown(withContainers: false);
-        _worker.DeadProcesses.Add(_worker.Tasks.Find(dead.Id)!.Container!.Pid);
+        _worker.Processes.Dead.Add(_worker.Tasks.Find(dead.Id)!.Container!.Pid);
         await _worker.AdvanceUntilAsync(() => !IsReached(dead));
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(10));
         var meanwhile = (_worker.FindStatus(dead.Id)?.State, IsReached(dead), IsReached(alive));
-        _worker.DeadProcesses.Clear();
+        _worker.Processes.Dead.Clear();
         _worker.Engine.ComeUp();
 
         Assert.Equal((TaskState.Running, false, true), meanwhile);
@@ -67,7 +67,7 @@ public sealed class EngineAwayTests : IAsyncDisposable
         await _worker.Tasks.StartAsync(Ct);
         await _worker.AdvanceUntilAsync(() => IsReached(task));
 
-        _worker.ProcessEnds[_worker.Tasks.Find(task.Id)!.Container!.Pid]();
+        _worker.Processes.OnEnded[_worker.Tasks.Find(task.Id)!.Container!.Pid]();
         await WorkerNode.WaitUntilAsync(() => !IsReached(task));
 
         // An event about something else comes first.
@@ -92,7 +92,7 @@ public sealed class EngineAwayTests : IAsyncDisposable
         await _worker.ReachesAsync(task, TaskState.Running);
         var runner = _worker.Tasks.Find(task.Id)!;
 
-        _worker.ProcessEnds[runner.Container!.Pid]();
+        _worker.Processes.OnEnded[runner.Container!.Pid]();
         await _worker.AdvanceUntilAsync(() => runner.Container.Health == TaskHealth.Unhealthy);
 
         // A pause causes a report in any case.
