@@ -33,7 +33,7 @@ internal sealed class WorkerSessions(
     ClusterCertificateAuthority authority,
     ImageRelay images,
     TimeProvider time
-) : IManagerClient
+) : IManagerClient, IWorkerContacts
 {
     private const int PausePerBuildTime = 20;
 

@@ -4,11 +4,11 @@ using Gantry.Manager.Features.Events;
 using Gantry.Manager.Features.RegistryLogins;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Leadership;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Manager.Transport.OpenApi;
-using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 using Gantry.Wire;
 using Microsoft.Extensions.DependencyInjection;
@@ -98,9 +98,7 @@ internal static class ManagerServices
             ))
             .AddSingleton<IManagerClient>(provider => provider.GetRequiredService<WorkerSessions>())
             .AddSingleton(provider => provider.GetRequiredService<WorkerSessions>().NodeClient)
-            .AddSingleton<Func<string, Node?>>(provider =>
-                provider.GetRequiredService<WorkerSessions>().FindUnawareNode
-            )
+            .AddSingleton<IWorkerContacts>(provider => provider.GetRequiredService<WorkerSessions>())
             .AddSingleton<LeaderLoop, NodeFailureDetector>()
             .AddSingleton<LeaderLoop, ResourceUsageRecorder>()
             .AddSingleton<LeaderLoop, CaRotationLoop>();

@@ -1,5 +1,6 @@
 using Gantry.Host.Processes;
 using Gantry.Manager.Leadership;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
 using Gantry.Manager.Transport;
@@ -12,14 +13,13 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Manager.Features.Managers;
 
 /// <summary>Makes the members of etcd match the managers in the store, one change at a time.</summary>
-/// <param name="findUnawareNode">Finds a connected node that has not stored this address of a manager.</param>
 internal sealed class MembershipLoop(
     StateStore store,
     ServerRuntimeStatus server,
     TimeProvider time,
     LocalManager local,
     ManagerHealthTracker health,
-    Func<string, Node?> findUnawareNode,
+    IWorkerContacts workers,
     ILogger<MembershipLoop> log
 ) : LeaderLoop(time, log)
 {
@@ -132,7 +132,7 @@ internal sealed class MembershipLoop(
         health.IsReachable(node) && FindUnawareNode(store.Current.FindMember(node)) is null;
 
     private Node? FindUnawareNode(ManagerMember? member) =>
-        member is { Phase: ManagerPhase.Joining, Address: { } address } ? findUnawareNode(address) : null;
+        member is { Phase: ManagerPhase.Joining, Address: { } address } ? workers.FindUnawareNode(address) : null;
 
     private string DescribeTimeout(ManagerMember member)
     {
