@@ -125,7 +125,22 @@ internal sealed partial class LocalWorker(ServerSettings settings, NodePlatform 
             token =>
                 Remote?.OpenConnectionAsync(token) ?? SocketDialer.ConnectUnixAsync(settings.SocketPath, token).AsTask()
         );
-        Components = new WorkerComponents(settings.Worker, identity, clusterId, _link, repositories, meshKey, platform);
+        var options = new WorkerOptions
+        {
+            Settings = settings.Worker,
+            Identity = identity with
+            {
+                Process = IdGenerator.CreateSecure().CreateTaskId().ToString(),
+                Mesh = meshKey?.Identity,
+                Version = platform.Process.Version,
+            },
+            ClusterId = clusterId,
+            Manager = _link,
+            Repositories = repositories,
+            MeshKey = meshKey,
+            Platform = platform,
+        };
+        Components = new WorkerComponents(options);
         var api = new WorkerApi(this, Components, clusterId, settings.DataDirectory, platform.Time.GetUtcNow());
         _running = RunAsync(Components, api);
     }

@@ -10,7 +10,12 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Worker.ContainerLogs;
 
 /// <summary>Saves the log of a stopped container before it is removed.</summary>
-internal sealed partial class ContainerLogSaver(IEngine engine, KeptLogStore store, TimeProvider time, ILogger log)
+internal sealed partial class ContainerLogSaver(
+    IEngine engine,
+    KeptLogStore store,
+    TimeProvider time,
+    ILogger<ContainerLogSaver> log
+)
 {
     private const int EndLines = 1_000;
     private const int ShortIdLength = 12;

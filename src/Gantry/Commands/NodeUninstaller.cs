@@ -173,7 +173,7 @@ internal sealed class NodeUninstaller(string folder, EngineAddress address, Prin
     private async Task RemoveHostResourcesAsync(NodeId firstId, CancellationToken ct)
     {
         IngressProcessSupervisor.Terminate(new IngressRuntimeFolder($"{IngressRuntimeFolder.Parent}/{firstId}"));
-        var meshName = WorkerComponents.GetMeshInterfaceName(firstId);
+        var meshName = MachineResources.GetMeshInterfaceName(firstId);
         using var provisioned = new ProvisionedServices(
             new ProvisioningSettings(folder),
             meshName,

@@ -170,7 +170,12 @@ public sealed class LogGapTests(LocalEngine local) : IAsyncDisposable
     private async Task<List<LogLine>> KeepAsync(ContainerDetails container, LogRetention retention)
     {
         using var store = new KeptLogStore(_folder.FullName, retention, TimeProvider.System, NullLogger.Instance);
-        var saver = new ContainerLogSaver(local.Engine, store, TimeProvider.System, NullLogger.Instance);
+        var saver = new ContainerLogSaver(
+            local.Engine,
+            store,
+            TimeProvider.System,
+            NullLogger<ContainerLogSaver>.Instance
+        );
         await saver.SaveAsync(container.Id, task: null, Ct);
         await saver.SaveAsync(container.Id, task: null, Ct);
         return [.. new KeptLogReader(store, "here", new()).Read(store.List(), Ct)];

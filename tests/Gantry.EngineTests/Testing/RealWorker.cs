@@ -54,7 +54,12 @@ internal sealed class RealWorker : IAsyncDisposable
             TimeProvider.System,
             NullLogger.Instance
         );
-        var logSaver = new ContainerLogSaver(engine, keptLogs, TimeProvider.System, NullLogger.Instance);
+        var logSaver = new ContainerLogSaver(
+            engine,
+            keptLogs,
+            TimeProvider.System,
+            NullLogger<ContainerLogSaver>.Instance
+        );
         var volumes = new NodeVolumeProvisioner(engine, _cluster, logSaver);
         var network = new ScriptedHostNetwork();
         Node = new TaskRunnerContext(

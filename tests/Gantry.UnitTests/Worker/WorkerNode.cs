@@ -57,7 +57,7 @@ internal sealed class WorkerNode : IAsyncDisposable
             Time,
             NullLogger.Instance
         );
-        var logSaver = new ContainerLogSaver(Engine, keptLogs, Time, NullLogger.Instance);
+        var logSaver = new ContainerLogSaver(Engine, keptLogs, Time, NullLogger<ContainerLogSaver>.Instance);
         var volumes = new NodeVolumeProvisioner(Engine, Cluster, logSaver);
         Node = new TaskRunnerContext(
             Engine,
