@@ -1,22 +1,11 @@
 namespace Gantry.Model.Backups;
 
 /// <summary>The stored results of some recurring work on backups.</summary>
-/// <param name="Name">
-/// For the backups themselves, <see cref="Cluster"/> or the full name of a service. Other work has a prefix before that.
-/// </param>
+/// <param name="Name">A <see cref="BackupPlanId"/> as text.</param>
 public sealed record BackupStatus(string Name)
 {
     /// <summary>No service has this full name, because it has no underscore.</summary>
     public const string Cluster = "cluster";
-
-    public const string DrillPrefix = "drill/";
-    public const string StandbyPrefix = "standby/";
-
-    /// <summary>Precedes a <see cref="BackupRepository.Name"/>.</summary>
-    public const string MaintenancePrefix = "repository/";
-
-    /// <summary>Follows the name of a service for the volumes that its own policy leaves to the default one.</summary>
-    public const string FilesSuffix = ":files";
 
     /// <summary>A user has requested it while no policy covered its volumes.</summary>
     public bool IsOnDemand { get; init; }
@@ -73,4 +62,6 @@ public sealed record BackupStatus(string Name)
 
     /// <summary>The CA and the protection of the keys at the last attempt. When they change, a backup is due.</summary>
     public string? KeyState { get; init; }
+
+    public BackupPlanId GetPlanId() => BackupPlanId.Parse(Name);
 }

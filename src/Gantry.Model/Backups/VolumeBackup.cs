@@ -57,6 +57,8 @@ public sealed record VolumeBackup(
     public bool HasOtherLineage(VolumeBackup other) =>
         Lineages?.Any(own => other.Lineages?.GetValueOrDefault(own.Key) is { } lineage && lineage != own.Value) is true;
 
+    public BackupPlanId GetPlanId() => BackupPlanId.Parse(Service);
+
     public DataVersion GetVersion() =>
         new(
             Lineages is null ? null : SnapshotTag.FormatLineages(Lineages),
@@ -65,7 +67,7 @@ public sealed record VolumeBackup(
         );
 
     /// <summary>Whether the own or the default policy of the service with this full name has made it.</summary>
-    public bool BelongsTo(string service) => Service == service || Service == service + BackupStatus.FilesSuffix;
+    public bool BelongsTo(string service) => GetPlanId().Target == service;
 
     /// <summary>Whether the other one is an earlier or later backup of the same volumes, of whichever lineage.</summary>
     public bool HasSameVolumes(VolumeBackup other) =>

@@ -46,7 +46,7 @@ internal static class BackupItemMapper
 
     private static DrillItem? FindDrill(Snapshot state, BackupPlan plan)
     {
-        var drill = state.GetBackupStatus(BackupStatus.DrillPrefix + plan.Name);
+        var drill = state.GetBackupStatus(plan.Id.ToDrill());
         var isDrilling = drill.IsRunning || drill.Requests > drill.StartedRequests;
         return isDrilling || drill.LastAttemptAt is not null || plan.Policy?.Verify is not null
             ? new DrillItem(isDrilling, drill.LastSuccessAt, drill.Duration, drill.Problem)

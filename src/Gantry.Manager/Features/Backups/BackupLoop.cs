@@ -46,25 +46,26 @@ internal sealed partial class BackupLoop(
             // Files are named by the second, and one of the previous backup must not pass for this one.
             else if ((now - plan.Status.LastAttemptAt)?.Duration() < MinInterval)
                 wait = TimeSpan.Zero;
-            else if (plan.GetDueTime(now) is not null && !together.Contains(plan.Name))
+            else if (plan.GetDueTime(now) is not null && !together.Contains(plan.Id))
                 await Store.UpdateAsync(tx => TryEnqueue(tx, handler, plan, now), ct);
         }
 
-        await ForgetObsoleteAsync(state, plans.Select(pair => pair.plan.Name).Concat(ListFailedChecks(state)), ct);
+        await ForgetObsoleteAsync(state, plans.Select(pair => pair.plan.Id).Concat(ListFailedChecks(state)), ct);
         return wait > MinInterval ? wait - MinInterval : TimeSpan.Zero;
     }
 
     // A repository on another manager has no plan now, and is still damaged.
-    private static IEnumerable<string> ListFailedChecks(Snapshot state) =>
-        from repository in state.GetAll<BackupRepository>()
-        let check = state.GetBackupStatus(BackupStatus.MaintenancePrefix + repository.Name)
-        where check.Problem is not null && !state.IsOnRemovedNode(repository.Name)
-        select check.Name;
+    private static IEnumerable<BackupPlanId> ListFailedChecks(Snapshot state) =>
+        state
+            .GetAll<BackupRepository>()
+            .Where(repository => !state.IsOnRemovedNode(repository.Name))
+            .Select(repository => BackupPlanId.ForMaintenance(repository.Name))
+            .Where(check => state.GetBackupStatus(check).Problem is not null);
 
     // Their backups are kept.
-    private async Task ForgetObsoleteAsync(Snapshot state, IEnumerable<string> plans, CancellationToken ct)
+    private async Task ForgetObsoleteAsync(Snapshot state, IEnumerable<BackupPlanId> plans, CancellationToken ct)
     {
-        if (state.GetAll<BackupStatus>().ExceptBy(plans, status => status.Name).FirstOrDefault() is { } obsolete)
+        if (state.GetAll<BackupStatus>().ExceptBy(plans, status => status.GetPlanId()).FirstOrDefault() is { } obsolete)
             await Store.UpdateAsync(tx => tx.Remove(obsolete), ct);
     }
 
@@ -78,12 +79,11 @@ internal sealed partial class BackupLoop(
                 handler.Type == NodeOperationType.MaintainRepository
                 || other.Type is NodeOperationType.MaintainRepository or NodeOperationType.RestoreVolumes
                 || (other.Type, handler.Type) is (NodeOperationType.SnapshotStack, NodeOperationType.BackUpVolumes)
-                || other.Subject == plan.Subject + BackupStatus.FilesSuffix
-                || plan.Subject == other.Subject + BackupStatus.FilesSuffix
+                || other.Subject == plan.Id.ToOtherPolicy().ToSubject()
             );
 
-    /// <returns>The names of the plans that start only together with others.</returns>
-    private async Task<HashSet<string>> EnqueueStacksAsync(
+    /// <returns>The plans that start only together with others.</returns>
+    private async Task<HashSet<BackupPlanId>> EnqueueStacksAsync(
         Snapshot state,
         List<(BackupPlanHandler Handler, BackupPlan Plan)> plans,
         DateTimeOffset now,
@@ -100,7 +100,7 @@ internal sealed partial class BackupLoop(
             )
         )
             await Store.UpdateAsync(tx => TryEnqueueStack(tx, backups[0].Handler, stack, now), ct);
-        return [.. stacks.SelectMany(stack => stack).Select(plan => plan.Name)];
+        return [.. stacks.SelectMany(stack => stack).Select(plan => plan.Id)];
     }
 
     private void TryEnqueueStack(Transaction tx, BackupPlanHandler handler, List<BackupPlan> plans, DateTimeOffset now)
@@ -147,7 +147,7 @@ internal sealed partial class BackupLoop(
     )
     {
         tx.Put(
-            tx.State.GetBackupStatus(plan.Name) with
+            tx.State.GetBackupStatus(plan.Id) with
             {
                 IsRunning = true,
                 LastAttemptAt = now,

@@ -55,7 +55,7 @@ internal sealed class BackupOperations(
         return await store.UpdateAsync(
             tx =>
             {
-                tx.RequestRun(BackupStatus.Cluster);
+                tx.RequestRun(BackupPlanId.Cluster);
                 foreach (var repository in tx.State.GetAll<BackupRepository>().ToList())
                     tx.RequestCheck(repository.Name);
                 RecordEvent(tx, call.Actor, BackupEventType.KeyRotated, $"replaced the recovery key with {key?.Id}");
@@ -77,7 +77,7 @@ internal sealed class BackupOperations(
             await store.UpdateAsync(
                 tx =>
                 {
-                    tx.Put(tx.State.GetBackupStatus(BackupStatus.Cluster) with { LastDownloadAt = now });
+                    tx.Put(tx.State.GetBackupStatus(BackupPlanId.Cluster) with { LastDownloadAt = now });
                     RecordEvent(tx, actor, BackupEventType.Downloaded, "downloaded a backup of the cluster");
                 },
                 ct

@@ -45,10 +45,13 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
     /// <summary>Whether the earlier backups lack the current CA or passphrase, so that a new one is due.</summary>
     public bool HaveKeysChanged { get; init; }
 
+    public BackupPlanId Id => Status.GetPlanId();
+
+    /// <summary>What users call it.</summary>
     public string Name => Status.Name;
 
     /// <summary>The <see cref="NodeOperation.Subject"/> of its runs.</summary>
-    public string Subject => Name.Contains('/', StringComparison.Ordinal) ? Name : $"backup/{Name}";
+    public string Subject => Id.ToSubject();
 
     /// <summary>Whether it is running, or has been requested.</summary>
     public bool IsInProgress => Status.IsRunning || IsRequested;
@@ -65,7 +68,7 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
 
         // Not at the full hour, when scheduled jobs keep the machines busy.
         var schedule = state.GetBackupSettings().Schedule ?? $"{createdAt.UtcDateTime.Minute} * * * *";
-        return new BackupPlan(state.GetBackupStatus(BackupStatus.Cluster), schedule, createdAt)
+        return new BackupPlan(state.GetBackupStatus(BackupPlanId.Cluster), schedule, createdAt)
         {
             Stack = BackupRepository.Registry,
             IsSuspended = state.Settings.IsPausedCopy,
@@ -81,17 +84,24 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
             .Where(s => s.FileSpec.Backup is not null || s.GetVolumes(s.FileSpec.Container).Any())
             .OrderBy(s => s.FullName, StringComparer.Ordinal)
             .ToList();
-        var own =
-            from service in services
-            let policy = service.FileSpec.Backup
-            where policy is not null
-            select Create(state, service.FullName, service, policy, schedule ?? VolumeBackupPolicy.DefaultSchedule);
-        var others =
-            from pair in DefaultBackupPolicy.Assign(state, services)
-            let name = pair.Service.FullName + (pair.Service.FileSpec.Backup is null ? "" : BackupStatus.FilesSuffix)
-            where includesUnused || schedule is not null || state.GetBackupStatus(name).IsOnDemand
-            select Create(state, name, pair.Service, pair.Policy, schedule ?? BackupSettings.Off);
-        return own.Concat(others).OrderBy(plan => plan.Name, StringComparer.Ordinal);
+        var plans = new List<BackupPlan>();
+        foreach (var service in services)
+        {
+            if (service.FileSpec.Backup is not { } policy)
+                continue;
+            var id = BackupPlanId.ForService(service.FullName);
+            plans.Add(Create(state, id, service, policy, schedule ?? VolumeBackupPolicy.DefaultSchedule));
+        }
+
+        foreach (var (service, policy) in DefaultBackupPolicy.Assign(state, services))
+        {
+            var hasOwnPolicy = service.FileSpec.Backup is not null;
+            var id = BackupPlanId.ForService(service.FullName) with { IsRemainder = hasOwnPolicy };
+            if (includesUnused || schedule is not null || state.GetBackupStatus(id).IsOnDemand)
+                plans.Add(Create(state, id, service, policy, schedule ?? BackupSettings.Off));
+        }
+
+        return plans.OrderBy(plan => plan.Name, StringComparer.Ordinal);
     }
 
     /// <returns>A time in the past if a run was missed; null if none is planned.</returns>
@@ -125,12 +135,12 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
 
     private static BackupPlan Create(
         Snapshot state,
-        string name,
+        BackupPlanId id,
         Service service,
         VolumeBackupPolicy policy,
         string defaultSchedule
     ) =>
-        new(state.GetBackupStatus(name), policy.Schedule ?? defaultSchedule, service.UpdatedAt)
+        new(state.GetBackupStatus(id), policy.Schedule ?? defaultSchedule, service.UpdatedAt)
         {
             Service = service,
             Policy = policy,
@@ -140,7 +150,7 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
                 state.Settings.IsPausedCopy
                 || (
                     VolumeBackupSource.IsIdle(service)
-                        ? !NeedsBackupWhileIdle(state, state.GetBackupStatus(name), service, policy)
+                        ? !NeedsBackupWhileIdle(state, state.GetBackupStatus(id), service, policy)
                         : service.FileSpec.Mode.IsJob && !state.GetUses(service).Any(use => use.Volume.Homes.Count > 0)
                 ),
         };

@@ -53,7 +53,7 @@ internal abstract class BackupPlanHandler(MonotonicClock clock) : INodeOperation
         // A user has retried the operation.
         if (!plan.Status.IsRunning)
             await attempt.UpdateAsync(
-                change => change.Tx.Put(change.Tx.State.GetBackupStatus(plan.Name) with { IsRunning = true }),
+                change => change.Tx.Put(change.Tx.State.GetBackupStatus(plan.Id) with { IsRunning = true }),
                 ct
             );
         var startedAt = clock.GetTimestamp();
@@ -92,7 +92,7 @@ internal abstract class BackupPlanHandler(MonotonicClock clock) : INodeOperation
     )
     {
         var now = Wall.GetUtcNow();
-        tx.Put(change(tx.State.GetBackupStatus(plan.Name)) with { IsRunning = false, LastAttemptAt = now });
+        tx.Put(change(tx.State.GetBackupStatus(plan.Id)) with { IsRunning = false, LastAttemptAt = now });
         if (recorded is var (type, message))
             tx.AddEvent(
                 new ClusterEvent(now, type, message) { Stack = plan.Service?.Stack, Service = plan.Service?.Name }

@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
 using Gantry.Model.NodeOperations;
@@ -13,8 +14,8 @@ internal static class BackupQueries
         public BackupSettings GetBackupSettings() =>
             state.FindByName<BackupSettings>(BackupSettings.Name) ?? new BackupSettings();
 
-        public BackupStatus GetBackupStatus(string name) =>
-            state.FindByName<BackupStatus>(name) ?? new BackupStatus(name);
+        public BackupStatus GetBackupStatus(BackupPlanId id) =>
+            state.FindBackupStatus(id) ?? new BackupStatus(id.ToString());
 
         public VolumeBackup? FindBackup(string id) => state.FindByName<VolumeBackup>(id);
 
@@ -50,12 +51,12 @@ internal static class BackupQueries
 
     /// <summary>Has a repository checked, and the space of its removed backups freed, as soon as it is idle.</summary>
     public static void RequestCheck(this Transaction tx, string repository) =>
-        tx.RequestRun(BackupStatus.MaintenancePrefix + repository);
+        tx.RequestRun(BackupPlanId.ForMaintenance(repository));
 
-    /// <summary>Makes the plan with this <see cref="BackupStatus.Name"/> due now.</summary>
-    public static void RequestRun(this Transaction tx, string name, bool pins = false)
+    /// <summary>Makes the plan due now.</summary>
+    public static void RequestRun(this Transaction tx, BackupPlanId id, bool pins = false)
     {
-        var status = tx.State.GetBackupStatus(name);
+        var status = tx.State.GetBackupStatus(id);
         tx.Put(
             status with
             {

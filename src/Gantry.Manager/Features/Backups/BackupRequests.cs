@@ -13,14 +13,14 @@ internal static class BackupRequests
     /// <exception cref="ApiProblemException">The name stands for none.</exception>
     public static List<string> RequestBackups(Transaction tx, string name, bool pins)
     {
-        var used = BackupPlan.FindAll(tx.State).Select(plan => plan.Name).ToHashSet();
+        var used = BackupPlan.FindAll(tx.State).Select(plan => plan.Id).ToHashSet();
         var all = BackupPlan
             .FindForServices(tx.State, includesUnused: true)
             .Prepend(BackupPlan.CreateForCluster(tx.State))
             .ToList();
         var named = all.FindAll(plan => HasName(plan, name, used));
         if (tx.State.Services.FirstOrDefault(service => service.FullName == name) is { FileSpec.Backup: null } writer)
-            named = [.. named.UnionBy(FindSaving(all, writer), plan => plan.Name)];
+            named = [.. named.UnionBy(FindSaving(all, writer), plan => plan.Id)];
         var plans = named is [] ? all.FindAll(plan => plan.Service?.Stack == name) : named;
         if (plans is [])
             throw CreateNotFound(name);
@@ -31,11 +31,11 @@ internal static class BackupRequests
             tx.Put(
                 status with
                 {
-                    IsOnDemand = status.IsOnDemand || !used.Contains(status.Name),
+                    IsOnDemand = status.IsOnDemand || !used.Contains(status.GetPlanId()),
                     StackRequest = named is [] ? status.Requests + 1 : status.StackRequest,
                 }
             );
-            tx.RequestRun(status.Name, pins);
+            tx.RequestRun(status.GetPlanId(), pins);
         }
 
         return plans.ConvertAll(plan => plan.Name);
@@ -44,9 +44,9 @@ internal static class BackupRequests
     /// <inheritdoc cref="RequestBackups"/>
     public static List<string> RequestDrill(Transaction tx, string name)
     {
-        if (BackupPlan.FindAll(tx.State).All(plan => plan.Name != name))
-            throw CreateNotFound(name);
-        tx.RequestRun(BackupStatus.DrillPrefix + name);
+        var backup = BackupPlan.FindAll(tx.State).FirstOrDefault(plan => plan.Name == name)
+            ?? throw CreateNotFound(name);
+        tx.RequestRun(backup.Id.ToDrill());
         return [name];
     }
 
@@ -57,8 +57,8 @@ internal static class BackupRequests
             && MountCoverage.GetSaved(service, plan.Policy!).Intersect(MountCoverage.GetWritten(writer)).Any()
         );
 
-    private static bool HasName(BackupPlan plan, string name, HashSet<string> used) =>
-        plan.Name == name || (plan.Service?.FullName == name && (used.Contains(plan.Name) || ReplacesDump(plan)));
+    private static bool HasName(BackupPlan plan, string name, HashSet<BackupPlanId> used) =>
+        plan.Name == name || (plan.Service?.FullName == name && (used.Contains(plan.Id) || ReplacesDump(plan)));
 
     // A stopped service cannot make its dump.
     private static bool ReplacesDump(BackupPlan plan) =>

@@ -109,7 +109,7 @@ internal sealed partial class ClusterBackupHandler(
             await attempt.UpdateAsync(
                 change =>
                     change.Tx.Put(
-                        change.Tx.State.GetBackupStatus(plan.Name) with
+                        change.Tx.State.GetBackupStatus(plan.Id) with
                         {
                             Uploads = [.. own, series.GetPath(now)],
                         }

@@ -78,7 +78,7 @@ internal sealed class VolumeBackupHandler(
         )
         {
             List<VolumeBackupSource> volumes = [.. group];
-            var latest = FindLatest(attempt.State, repository, plan.Name, volumes);
+            var latest = FindLatest(attempt.State, repository, plan.Id, volumes);
             backups.Add(
                 latest?.CreatedAt >= backupTime
                     ? latest.Id
@@ -122,13 +122,14 @@ internal sealed class VolumeBackupHandler(
     private VolumeBackup? FindLatest(
         Snapshot state,
         OpenRepository repository,
-        string service,
+        BackupPlanId plan,
         List<VolumeBackupSource> volumes
     ) =>
         state
             .GetAll<VolumeBackup>()
             .Where(backup =>
-                (backup.Repository, backup.Service) == (repository.Record.Name, service)
+                backup.Repository == repository.Record.Name
+                && backup.GetPlanId() == plan
                 && backup.CreatedAt <= Wall.GetUtcNow()
                 && backup.Node == state.GetNodeName(volumes[0].Node!.Value)
                 && backup.Snapshots.Select(s => s.Volume).ToHashSet().SetEquals(volumes.Select(v => v.Volume))
@@ -146,7 +147,7 @@ internal sealed class VolumeBackupHandler(
     )
     {
         var (state, policy, task, node) = (attempt.State, plan.Policy!, sources[0].Task, sources[0].Node!.Value);
-        var backup = await catalog.BeginAsync(repository, plan.Name, node, ct) with
+        var backup = await catalog.BeginAsync(repository, plan.Id, node, ct) with
         {
             Image = task?.Observed.ImageIdentity ?? plan.Service!.Container.Image,
             Revision = plan.Service!.Revision,

@@ -70,7 +70,7 @@ internal static class CopyTransitions
     {
         var state = tx.State;
         tx.Put(state.GetBackupSettings() with { S3 = null, ExportedKeyId = null });
-        tx.Remove(state.GetBackupStatus(BackupStatus.Cluster));
+        tx.Remove(state.GetBackupStatus(BackupPlanId.Cluster));
         foreach (var repository in state.GetAll<BackupRepository>())
         {
             if (repository is { S3: { } s3, Original: null } && s3 == copy.S3)

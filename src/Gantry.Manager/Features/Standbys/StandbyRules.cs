@@ -54,5 +54,5 @@ internal static class StandbyRules
     }
 
     private static bool HasSynced(Snapshot state, string service) =>
-        state.FindByName<BackupStatus>(BackupStatus.StandbyPrefix + service) is { IsRunning: false, Problem: null };
+        state.FindBackupStatus(BackupPlanId.ForStandby(service)) is { IsRunning: false, Problem: null };
 }

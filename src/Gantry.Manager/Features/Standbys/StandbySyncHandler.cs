@@ -37,7 +37,7 @@ internal sealed class StandbySyncHandler(
     public override IEnumerable<BackupPlan> FindPlans(Snapshot state) =>
         from service in state.Services
         where service is { IsRemoved: false, FileSpec.Standby: not null }
-        let status = state.GetBackupStatus(BackupStatus.StandbyPrefix + service.FullName)
+        let status = state.GetBackupStatus(BackupPlanId.ForStandby(service.FullName))
         let volumes = state
             .GetUses(service)
             .Select(use => use.Volume)

@@ -23,7 +23,7 @@ internal static class UpgradeTransitions
     {
         if (UpgradeChecks.CheckCluster(tx.State) is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
-        tx.RequestRun(BackupStatus.Cluster);
+        tx.RequestRun(BackupPlanId.Cluster);
         tx.Put(upgrade);
         tx.AddEvent(
             actor.CreateEvent(

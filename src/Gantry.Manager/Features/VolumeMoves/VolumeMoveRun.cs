@@ -90,7 +90,7 @@ internal sealed class VolumeMoveRun(
     private static bool IsSyncing(Snapshot state, List<Volume> volumes) =>
         volumes
             .SelectMany(volume => state.FindUses(volume.Name))
-            .SelectMany(use => state.GetLatestBatch(BackupStatus.StandbyPrefix + use.Service.FullName))
+            .SelectMany(use => state.GetLatestBatch(BackupPlanId.ForStandby(use.Service.FullName).ToSubject()))
             .Any(operation => operation.State == NodeOperationState.Running);
 
     /// <returns>Notes for the user.</returns>

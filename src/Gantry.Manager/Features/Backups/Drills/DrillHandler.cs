@@ -28,7 +28,7 @@ internal sealed class DrillHandler(
     {
         var plan = backup with
         {
-            Status = state.GetBackupStatus(BackupStatus.DrillPrefix + backup.Name),
+            Status = state.GetBackupStatus(backup.Id.ToDrill()),
             Schedule = backup.Policy?.Verify?.Schedule ?? BackupSettings.Off,
             Timeout = backup.Policy?.Verify?.Timeout ?? DrillPolicy.DefaultTimeout,
             IsSuspended = IsSuspended(backup),
@@ -51,7 +51,7 @@ internal sealed class DrillHandler(
         select IsOnFormerLeader(state, backup) ? plan with { IsSuspended = true } : plan;
 
     public override (string Type, string Message)? DescribeFailure(BackupPlan plan, string problem) =>
-        (BackupEventType.DrillFailed, $"The drill of {GetSubject(plan)} failed. {problem}");
+        (BackupEventType.DrillFailed, $"The drill of {plan.Id.ToBackup()} failed. {problem}");
 
     public override void RecordFailure(Transaction tx, BackupPlan plan, string problem)
     {
@@ -77,7 +77,10 @@ internal sealed class DrillHandler(
             : [await DrillClusterAsync(attempt.State, ct)];
         return new(
             tested,
-            (BackupEventType.DrillPassed, $"The drill of {GetSubject(plan)} has restored {string.Join(", ", tested)}.")
+            (
+                BackupEventType.DrillPassed,
+                $"The drill of {plan.Id.ToBackup()} has restored {string.Join(", ", tested)}."
+            )
         );
     }
 
@@ -86,8 +89,6 @@ internal sealed class DrillHandler(
         if (tx.State.FindBackup(id) is { } backup)
             tx.Put(backup with { Drill = result });
     }
-
-    private static string GetSubject(BackupPlan plan) => plan.Name[BackupStatus.DrillPrefix.Length..];
 
     private static bool IsSuspended(BackupPlan backup) =>
         backup.IsSuspended
@@ -98,8 +99,8 @@ internal sealed class DrillHandler(
     private static DrillPolicy? FindPolicy(VolumeBackupPolicy policy, VolumeBackup backup) =>
         policy.Dump is null || backup.Snapshots.Any(snapshot => snapshot.IsDump) ? policy.Verify : null;
 
-    private static BackupException CreateNoBackupError(string name) =>
-        new($"There is no backup to test. Make one with 'gantry backup run {name}'.");
+    private static BackupException CreateNoBackupError(BackupPlanId backup) =>
+        new($"There is no backup to test. Make one with 'gantry backup run {backup}'.");
 
     // Without S3, a new leader has no backup of the cluster to test until it has made one.
     private bool IsOnFormerLeader(Snapshot state, BackupPlan backup) =>
@@ -118,12 +119,12 @@ internal sealed class DrillHandler(
     )
     {
         var backups = attempt
-            .State.GetBackupStatus(GetSubject(plan))
+            .State.GetBackupStatus(plan.Id.ToBackup())
             .Locations.Select(attempt.State.FindBackup)
             .OfType<VolumeBackup>()
             .ToList();
         if (backups is [])
-            throw CreateNoBackupError(GetSubject(plan));
+            throw CreateNoBackupError(plan.Id.ToBackup());
         foreach (var backup in backups)
         {
             var startedAt = Wall.GetTimestamp();
@@ -154,7 +155,7 @@ internal sealed class DrillHandler(
             $"{state.Settings.ClusterId}/{BackupStatus.Cluster}",
             ClusterArchive.Extension
         );
-        var path = (await series.ListAsync(ct)).FirstOrDefault() ?? throw CreateNoBackupError(BackupStatus.Cluster);
+        var path = (await series.ListAsync(ct)).FirstOrDefault() ?? throw CreateNoBackupError(BackupPlanId.Cluster);
         await using var stored = await storage.OpenAsync(path, ct);
         var archive = await ClusterArchive.ReadAsync(stored, ct);
         _ = BackupContentMapper.ToSnapshot(archive.Decrypt(recoveryKey.GetOrCreate()), state.Revision);

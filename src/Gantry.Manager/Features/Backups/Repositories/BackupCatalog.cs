@@ -50,25 +50,25 @@ internal sealed class BackupCatalog(
     public static void Forget(Transaction tx, VolumeBackup backup)
     {
         tx.Remove(backup);
-        if (tx.State.GetBackupStatus(backup.Service).Locations.Contains(backup.Id))
+        if (tx.State.GetBackupStatus(backup.GetPlanId()).Locations.Contains(backup.Id))
             UpdateLastGood(tx, backup);
     }
 
     /// <summary>Describes a backup that begins now, and notes that its snapshots are not good yet.</summary>
     public async Task<VolumeBackup> BeginAsync(
         OpenRepository repository,
-        string service,
+        BackupPlanId plan,
         NodeId node,
         CancellationToken ct
     )
     {
         var (id, record) = ($"{ids.CreateTaskId()}"[..IdLength], repository.Record);
-        await repository.WriteLinesAsync(OpenRepository.Started, $"{id}.{service}", [], ct);
+        await repository.WriteLinesAsync(OpenRepository.Started, $"{id}.{plan}", [], ct);
         return new(
             id,
             record.Name,
             record.Stack,
-            service,
+            plan.ToString(),
             clock.Wall.GetUtcNow(),
             store.Current.GetNodeName(node),
             Snapshots: []
@@ -273,7 +273,7 @@ internal sealed class BackupCatalog(
     private static void Add(Transaction tx, VolumeBackup backup)
     {
         tx.Put(backup);
-        if (!(backup.CreatedAt <= tx.State.GetBackupStatus(backup.Service).LastSuccessAt))
+        if (!(backup.CreatedAt <= tx.State.GetBackupStatus(backup.GetPlanId()).LastSuccessAt))
             UpdateLastGood(tx, backup);
     }
 
@@ -281,9 +281,9 @@ internal sealed class BackupCatalog(
     private static void UpdateLastGood(Transaction tx, VolumeBackup changed)
     {
         // The status of the cluster names files, not the backups of its images.
-        if (changed.Service == BackupStatus.Cluster)
+        if (changed.GetPlanId() == BackupPlanId.Cluster)
             return;
-        var status = tx.State.GetBackupStatus(changed.Service);
+        var status = tx.State.GetBackupStatus(changed.GetPlanId());
         var newest = tx.State.GetAll<VolumeBackup>().Where(changed.HasSameVolumes).MaxBy(backup => backup.CreatedAt);
         var last = status
             .Locations.Select(tx.State.FindBackup)
@@ -421,7 +421,7 @@ internal sealed class BackupCatalog(
         {
             // This makes the next backup due soon.
             if (
-                tx.State.GetBackupStatus(backup.Service) is { IsRunning: false } status
+                tx.State.GetBackupStatus(backup.GetPlanId()) is { IsRunning: false } status
                 && status.Locations.Contains(backup.Id)
             )
                 tx.Put(status with { Problem = message });

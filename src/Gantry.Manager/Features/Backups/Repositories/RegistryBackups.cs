@@ -29,7 +29,7 @@ internal sealed class RegistryBackups(
         var latest = List(repository).LastOrDefault(earlier => earlier.CreatedAt <= now);
         if (latest?.CreatedAt >= since)
             return;
-        var backup = await catalog.BeginAsync(repository, BackupStatus.Cluster, server.NodeId() ?? default, ct);
+        var backup = await catalog.BeginAsync(repository, BackupPlanId.Cluster, server.NodeId() ?? default, ct);
 
         // Blobs never change, so their times can be trusted.
         List<string> options = [.. BackupCatalog.GetOptions(backup), $"--host={BlobStore.FolderName}"];

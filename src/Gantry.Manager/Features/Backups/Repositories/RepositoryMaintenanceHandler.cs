@@ -24,8 +24,9 @@ internal sealed class RepositoryMaintenanceHandler(
     public static void Postpone(ChangeContext change, NodeOperation operation)
     {
         NodeOperationTransitions.Cancel(change, operation);
-        change.Tx.Put(change.Tx.State.GetBackupStatus(operation.Subject) with { IsRunning = false });
-        change.Tx.RequestRun(operation.Subject);
+        var id = BackupPlanId.FromSubject(operation.Subject);
+        change.Tx.Put(change.Tx.State.GetBackupStatus(id) with { IsRunning = false });
+        change.Tx.RequestRun(id);
     }
 
     // One on another manager waits until that leads again.
@@ -33,7 +34,7 @@ internal sealed class RepositoryMaintenanceHandler(
         from repository in state.GetAll<BackupRepository>()
         where repositories.CanOpen(repository) && repository.Original is null
         select new BackupPlan(
-            state.GetBackupStatus(BackupStatus.MaintenancePrefix + repository.Name),
+            state.GetBackupStatus(BackupPlanId.ForMaintenance(repository.Name)),
             Schedule: "",
             repository.CreatedAt
         )
@@ -53,7 +54,7 @@ internal sealed class RepositoryMaintenanceHandler(
         CancellationToken ct
     )
     {
-        var record = attempt.State.FindByName<BackupRepository>(plan.Name[BackupStatus.MaintenancePrefix.Length..])!;
+        var record = attempt.State.FindByName<BackupRepository>(plan.Id.Target)!;
         try
         {
             await MaintainAsync(record, SelectSubset(attempt.State, record, plan.Status), attempt, ct);

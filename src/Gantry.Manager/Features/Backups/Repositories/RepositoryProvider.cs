@@ -289,7 +289,7 @@ internal sealed class RepositoryProvider(
                     tx.Put(record);
 
                     // The failed check may be that of a repository which was moved away.
-                    if (tx.State.GetBackupStatus(BackupStatus.MaintenancePrefix + record.Name).Problem is not null)
+                    if (tx.State.GetBackupStatus(BackupPlanId.ForMaintenance(record.Name)).Problem is not null)
                         tx.RequestCheck(record.Name);
                 },
                 ct

@@ -134,7 +134,7 @@ internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspec
             state
                 .FindRepositoryUsers(backup.Stack)
                 .FirstOrDefault(user =>
-                    user.Subject == $"backup/{backup.Service}" || user.Type == NodeOperationType.SnapshotStack
+                    user.Subject == backup.GetPlanId().ToSubject() || user.Type == NodeOperationType.SnapshotStack
                 );
     }
 

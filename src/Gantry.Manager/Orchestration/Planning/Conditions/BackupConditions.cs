@@ -37,18 +37,13 @@ internal static class BackupConditions
         var held = state
             .GetAll<VolumeBackup>()
             .Where(backup => backup.PrecedesShrink)
-            .ToLookup(backup => backup.Service);
+            .ToLookup(backup => backup.GetPlanId());
         foreach (var service in state.Services.Where(service => !service.IsRemoved))
         {
             conditions.Add(FindFailedBackup(state, service));
             conditions.Add(FindFailedDrill(state, service) ?? FindOverdueDrill(state, service, now));
-            conditions.Add(
-                FindShrink(
-                    state,
-                    service,
-                    held[service.FullName].Concat(held[service.FullName + BackupStatus.FilesSuffix])
-                )
-            );
+            var id = GetPlanId(service);
+            conditions.Add(FindShrink(state, service, held[id].Concat(held[id.ToOtherPolicy()])));
             conditions.Add(FindOldStandby(state, service, now) ?? FindEmptyStandby(state, service, now));
         }
 
@@ -57,7 +52,7 @@ internal static class BackupConditions
 
     private static Condition? FindFailedBackup(Snapshot state, Service? service)
     {
-        if (FindFailureOfEitherPolicy(state, GetSubject(service)) is not { } backup)
+        if (FindFailureOfEitherPolicy(state, GetPlanId(service)) is not { } backup)
             return null;
         return Create(
             service,
@@ -88,15 +83,14 @@ internal static class BackupConditions
 
     private static Condition? FindFailedDrill(Snapshot state, Service? service)
     {
-        var name = GetSubject(service);
-        if (FindFailureOfEitherPolicy(state, BackupStatus.DrillPrefix + name) is not { } drill)
+        if (FindFailureOfEitherPolicy(state, GetPlanId(service).ToDrill()) is not { } drill)
             return null;
         return Create(
             service,
             ConditionType.DrillFailed,
             ConditionReason.Failed,
             "The last test restore of its backup failed.",
-            $"See why with 'gantry events --filter type=backup.drill_failed'. Correct that, make a new backup, and run: gantry backup verify {drill.Name[BackupStatus.DrillPrefix.Length..]}",
+            $"See why with 'gantry events --filter type=backup.drill_failed'. Correct that, make a new backup, and run: gantry backup verify {drill.GetPlanId().ToBackup()}",
             drill.BackupTime
         );
     }
@@ -118,7 +112,7 @@ internal static class BackupConditions
 
     private static Condition? FindDamage(Snapshot state, BackupRepository repository)
     {
-        if (FindFailure(state, BackupStatus.MaintenancePrefix + repository.Name) is not { } check)
+        if (FindFailure(state, BackupPlanId.ForMaintenance(repository.Name)) is not { } check)
             return null;
         return new Condition(
             Condition.OfCluster,
@@ -137,7 +131,7 @@ internal static class BackupConditions
     {
         if (service.FileSpec.Backup is not { Verify: { } drill } policy || service.WantedReplicas == 0)
             return null;
-        var status = state.FindByName<BackupStatus>(BackupStatus.DrillPrefix + service.FullName);
+        var status = state.FindBackupStatus(GetPlanId(service).ToDrill());
         if (status is { IsRunning: true })
             return null;
         var schedule = CronSchedule.TryParse(drill.Schedule, policy.TimeZone);
@@ -160,7 +154,7 @@ internal static class BackupConditions
         if (service.FileSpec.Standby is not { } policy)
             return null;
         var maxAge = 2 * policy.Interval + MaxSyncDuration;
-        var hasFailed = FindFailure(state, BackupStatus.StandbyPrefix + service.FullName) is not null;
+        var hasFailed = FindFailure(state, BackupPlanId.ForStandby(service.FullName)) is not null;
         var isFirstSyncLate = hasFailed || service.UpdatedAt + MaxSyncDuration < now;
         foreach (var volume in state.GetUses(service).Select(use => use.Volume).Where(volume => volume.Homes.Count > 0))
         {
@@ -200,16 +194,17 @@ internal static class BackupConditions
             )
             : null;
 
-    private static BackupStatus? FindFailureOfEitherPolicy(Snapshot state, string name) =>
-        FindFailure(state, name) ?? FindFailure(state, name + BackupStatus.FilesSuffix);
+    private static BackupStatus? FindFailureOfEitherPolicy(Snapshot state, BackupPlanId id) =>
+        FindFailure(state, id) ?? FindFailure(state, id.ToOtherPolicy());
 
-    private static BackupStatus? FindFailure(Snapshot state, string name)
+    private static BackupStatus? FindFailure(Snapshot state, BackupPlanId id)
     {
-        var status = state.FindByName<BackupStatus>(name);
+        var status = state.FindBackupStatus(id);
         return status?.Problem is null ? null : status;
     }
 
-    private static string GetSubject(Service? service) => service?.FullName ?? BackupStatus.Cluster;
+    private static BackupPlanId GetPlanId(Service? service) =>
+        service is null ? BackupPlanId.Cluster : BackupPlanId.ForService(service.FullName);
 
     private static Condition Create(
         Service? service,
@@ -221,7 +216,7 @@ internal static class BackupConditions
     ) =>
         new(
             service is null ? Condition.OfCluster : Condition.OfService,
-            GetSubject(service),
+            GetPlanId(service).Target,
             type,
             reason,
             message,

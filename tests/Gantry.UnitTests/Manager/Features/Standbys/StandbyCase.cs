@@ -20,7 +20,7 @@ internal sealed class StandbyCase(Transaction tx)
 
     public static readonly DateTimeOffset Start = DateTimeOffset.UnixEpoch;
 
-    private static readonly BackupStatus Sync = new(BackupStatus.StandbyPrefix + "shop_db");
+    private static readonly BackupStatus Sync = new("standby/shop_db");
 
     private static readonly Dictionary<string, Action<StandbyCase>> Facts = new()
     {

@@ -61,7 +61,7 @@ public sealed class UpgradeTests
         var tx = rig.Store.Begin();
 
         Assert.True(Advance(tx) is { Backup: null, Current: null, FinishedAt: null });
-        tx.Put(tx.State.GetBackupStatus(BackupStatus.Cluster) with { StartedRequests = 1, Problem = "Disk full." });
+        tx.Put(tx.State.GetBackupStatus(BackupPlanId.Cluster) with { StartedRequests = 1, Problem = "Disk full." });
 
         Assert.Contains("Disk full.", Advance(tx).Problem, StringComparison.Ordinal);
     }
