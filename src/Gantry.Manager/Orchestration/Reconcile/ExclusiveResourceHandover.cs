@@ -20,25 +20,27 @@ internal static class ExclusiveResourceHandover
             n.Ipv4Address is not null || n.Ipv6Address is not null || GetSubnet(state, n) is not null
         );
 
-    /// <returns>
-    /// The reason for waiting, for display; null if no other service holds a resource that this one needs.
-    /// </returns>
-    public static string? GetWaitReason(Snapshot state, Service service)
+    /// <returns>Null if no other service holds a resource that this one needs.</returns>
+    public static StartBlocker? FindBlocker(Snapshot state, Service service)
     {
         if (service.IsRemoved || !IsNeededBy(state, service))
             return null;
-        return (
-            from other in state.GetServices(service.Stack)
-            where other.Id != service.Id
-            from task in state.GetTasks(other.Id)
-            where task is { HoldsResources: true, IsLost: false }
-            let resource = HasGivenUp(state, other, task)
-                ? FindConflict(state, FindSpec(state, task), service.Container)
-                : FindTakenAddress(task, service.Container)
-            where resource is not null
-            select $"waiting for {task.Name} to stop, which still has {resource}"
-        ).FirstOrDefault();
+        foreach (var other in state.GetServices(service.Stack).Where(other => other.Id != service.Id))
+        {
+            foreach (var task in state.GetTasks(other.Id).Where(IsHolding))
+            {
+                var resource = HasGivenUp(state, other, task)
+                    ? FindConflict(state, FindSpec(state, task), service.Container)
+                    : FindTakenAddress(task, service.Container);
+                if (resource is not null)
+                    return new StartBlocker($"waiting for {task.Name} to stop, which still has {resource}", other.Name);
+            }
+        }
+
+        return null;
     }
+
+    private static bool IsHolding(ServiceTask task) => task is { HoldsResources: true, IsLost: false };
 
     /// <summary>The addresses that the stack's file fixes for other services, and not for this one.</summary>
     public static IEnumerable<TaskAddress> FindAddressesReservedForOthers(Snapshot state, Service service) =>

@@ -13,37 +13,46 @@ namespace Gantry.Manager.Orchestration.Reconcile;
 internal static class ServiceStartPrerequisiteCheck
 {
     /// <returns>The reason why the service cannot start yet, for display; null if it can start.</returns>
-    public static string? GetWaitReason(Snapshot state, Service service)
+    public static string? GetWaitReason(Snapshot state, Service service) => FindBlocker(state, service)?.Reason;
+
+    /// <returns>Null if the service can start.</returns>
+    public static StartBlocker? FindBlocker(Snapshot state, Service service)
     {
         if (service.PortProblem is { } problem)
-            return $"waiting for a port: {problem.TrimEnd('.')}";
-        if (ProjectVolumeRules.DescribeBlockingJob(state, service) is { } blocker)
-            return blocker;
+            return new StartBlocker($"waiting for a port: {problem.TrimEnd('.')}", Service: null);
+        if (ProjectVolumeRules.FindBlockingJob(state, service) is { } user)
+            return new StartBlocker(
+                $"waiting for {user.Job.FullName} to end, because it uses the files of {user.Mount.ProjectPath}",
+                user.Job.Name
+            );
         if (FindUnmetDependency(state, service) is { } missing)
             return missing;
 
-        return ReleaseHold.FindJob(state, service) is { } job
-            ? DescribeIncompleteJob(state, job)
-            : ExclusiveResourceHandover.GetWaitReason(state, service);
+        var job = ReleaseHold.FindJob(state, service);
+        if (job is null)
+            return ExclusiveResourceHandover.FindBlocker(state, service);
+        var reason = DescribeIncompleteJob(state, job);
+        return reason is null ? null : new StartBlocker(reason, job.Name);
     }
 
-    /// <returns>Which entry of <c>depends_on</c> a new task would wait for, for display; null if for none.</returns>
-    private static string? FindUnmetDependency(Snapshot state, Service service)
+    /// <returns>The entry of <c>depends_on</c> that a new task would wait for; null if there is none.</returns>
+    private static StartBlocker? FindUnmetDependency(Snapshot state, Service service)
     {
         foreach (var dependency in service.StartDependencies)
         {
             if (state.FindService(service.Stack, dependency.Service) is not { IsRemoved: false } other)
             {
                 if (dependency.Required)
-                    return $"waiting for {dependency.Service}, which does not exist";
+                    return new StartBlocker(
+                        $"waiting for {dependency.Service}, which does not exist",
+                        dependency.Service
+                    );
                 continue;
             }
 
-            if (
-                DescribeUnmetCondition(state, service, other, dependency.Condition) is { } missing
-                && !WouldBlockDrain(state, service, other)
-            )
-                return missing;
+            var reason = DescribeUnmetCondition(state, service, other, dependency.Condition);
+            if (reason is not null && !WouldBlockDrain(state, service, other))
+                return new StartBlocker(reason, other.Name);
         }
 
         return null;

@@ -43,30 +43,37 @@ internal static class ProjectVolumeRules
 
     /// <summary>Files do not change under a running job, so an update must not stop its old tasks before that has ended.</summary>
     /// <returns>Null if the update of the service need not wait.</returns>
-    public static string? DescribeBlockingJob(Snapshot state, Service service) =>
-        !service.FileSpec.Container.Mounts.Any(mount => mount.IsProjectVolume())
-            ? null
-            : (
-                from old in state.GetTasks(service.Id)
-                where old.IsLive && old.Revision != service.Revision
-                from mount in FindChanged(
-                    service.Container,
-                    state.FindRevision(service.Id, old.Revision)?.Container ?? service.Container
-                )
-                from job in state.GetServices(service.Stack)
-                where
-                    job.Container.Mounts.Any(other =>
-                        other.Source == mount.Source && ProjectFile.IsVisible(other.Subpath, mount.Subpath ?? "")
-                    )
-                where
-                    state
-                        .GetTasks(job.Id)
-                        .Any(task =>
-                            task is { IsLive: true, Run: not null, State: TaskState.Running }
-                            && task.CreatedAt < service.UpdatedAt
-                        )
-                select $"waiting for {job.FullName} to end, because it uses the files of {mount.ProjectPath}"
-            ).FirstOrDefault();
+    public static (Service Job, Mount Mount)? FindBlockingJob(Snapshot state, Service service)
+    {
+        if (!service.FileSpec.Container.Mounts.Any(mount => mount.IsProjectVolume()))
+            return null;
+        foreach (var old in state.GetTasks(service.Id).Where(task => task.IsLive && task.Revision != service.Revision))
+        {
+            var previous = state.FindRevision(service.Id, old.Revision)?.Container ?? service.Container;
+            foreach (var mount in FindChanged(service.Container, previous))
+            {
+                var job = state
+                    .GetServices(service.Stack)
+                    .FirstOrDefault(other =>
+                        SeesFiles(other, mount) && HasRunFromBefore(state, other, service.UpdatedAt)
+                    );
+                if (job is not null)
+                    return (job, mount);
+            }
+        }
+
+        return null;
+    }
+
+    private static bool SeesFiles(Service service, Mount mount) =>
+        service.Container.Mounts.Any(own =>
+            own.Source == mount.Source && ProjectFile.IsVisible(own.Subpath, mount.Subpath ?? "")
+        );
+
+    private static bool HasRunFromBefore(Snapshot state, Service job, DateTimeOffset time) =>
+        state
+            .GetTasks(job.Id)
+            .Any(task => task is { IsLive: true, Run: not null, State: TaskState.Running } && task.CreatedAt < time);
 
     /// <summary>Keeps the volumes that may have data, where the target of a rollback mounts the project's files instead.</summary>
     public static ServiceSpec KeepData(

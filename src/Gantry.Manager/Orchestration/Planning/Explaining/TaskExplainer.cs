@@ -186,15 +186,13 @@ internal static class TaskExplainer
     {
         if (
             state.Find(task.ServiceId) is { } service
-            && ServiceStartPrerequisiteCheck.GetWaitReason(state, service) is { } waiting
+            && ServiceStartPrerequisiteCheck.FindBlocker(state, service) is { } blocker
         )
         {
-            var blocking = service
-                .Spec.DependsOn.Select(d => d.Service)
-                .FirstOrDefault(d => waiting.Contains(d, StringComparison.Ordinal));
+            var isDependency = service.Spec.DependsOn.Any(dependency => dependency.Service == blocker.Service);
             return (
-                $"The task is {waiting}.",
-                blocking is null ? null : $"To see why: gantry explain {task.Stack}_{blocking}"
+                $"The task is {blocker.Reason}.",
+                isDependency ? $"To see why: gantry explain {task.Stack}_{blocker.Service}" : null
             );
         }
 
