@@ -48,6 +48,10 @@ public sealed record Deployment(
     /// <summary>Why it failed or was superseded; null otherwise.</summary>
     public string? Reason { get; init; }
 
+    /// <summary>The service whose problem is the <see cref="Reason"/> of the failure; null if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? FailedService { get; init; }
+
     public DateTimeOffset? FinishedAt { get; init; }
 
     /// <summary>

@@ -220,7 +220,7 @@ internal sealed class ChangeSubmitter(CommandContext context)
     private CliException CreateFailureError(Deployment deployment)
     {
         var services = deployment.Services.Where(s => s.State == DeploymentState.Failed).ToList();
-        foreach (var service in services.Where(s => s.Blocked is not null && !IsCause(deployment, s)))
+        foreach (var service in services.Where(s => s.Blocked is not null && s.Service != deployment.FailedService))
             context.Printer.WriteNote($"{deployment.Stack}_{service.Service}: {service.Blocked}");
 
         // The output is often more useful than the exit code, and the container may be gone when the user checks.
@@ -234,7 +234,7 @@ internal sealed class ChangeSubmitter(CommandContext context)
         }
 
         PrintKeptChanges(deployment);
-        if ((services.Find(s => IsCause(deployment, s)) ?? services.FirstOrDefault()) is { } cause)
+        if ((services.Find(s => s.Service == deployment.FailedService) ?? services.FirstOrDefault()) is { } cause)
             context.Printer.WriteHint(
                 $"Run gantry explain {deployment.Stack}_{cause.Service} to see why, and gantry deployment inspect {deployment.Id.Value.Shown} for every failed task."
             );
@@ -244,9 +244,6 @@ internal sealed class ChangeSubmitter(CommandContext context)
             $"{char.ToUpperInvariant(noun[0])}{noun[1..]} of {DeploymentStateFormatter.FormatSubject(deployment)} failed: {deployment.Reason ?? $"see 'gantry deployment inspect {deployment.Id.Value.Shown}'."}"
         );
     }
-
-    private static bool IsCause(Deployment deployment, ServiceDeploymentProgress service) =>
-        service.Blocked is { } blocked && deployment.Reason?.StartsWith(blocked, StringComparison.Ordinal) == true;
 
     private void PrintKeptChanges(Deployment deployment)
     {

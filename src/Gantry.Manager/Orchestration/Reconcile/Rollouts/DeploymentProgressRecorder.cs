@@ -144,7 +144,7 @@ internal static class DeploymentProgressRecorder
             EngineWarnings = [.. EngineWarningCollector.Collect(state, services, deployment)],
         };
         if (DeploymentRelease.FindFailure(state, release, next) is { } failure)
-            Finish(context, next, DeploymentState.Failed, failure);
+            Finish(context, next with { FailedService = failure.Service }, DeploymentState.Failed, failure.Reason);
         else if (release?.Failure is null && progress.All(p => p.State == DeploymentState.Succeeded))
             Finish(context, next, DeploymentState.Succeeded, reason: null);
         else if (HasNews(deployment, next))

@@ -59,26 +59,31 @@ internal static class DeploymentRelease
         return progress with { State = DeploymentState.Succeeded, Blocked = note };
     }
 
-    /// <returns>
-    /// Why the deployment has failed, for display. Null if it has not, or while its stack is being rolled back.
-    /// </returns>
-    public static string? FindFailure(Snapshot state, StackRelease? release, Deployment deployment)
+    /// <returns>Null if the deployment has not failed, or while its stack is being rolled back.</returns>
+    public static DeploymentFailureCause? FindFailure(Snapshot state, StackRelease? release, Deployment deployment)
     {
         if (release?.Failure is not { } failure)
-            return deployment.Services.FirstOrDefault(p => p.State == DeploymentState.Failed) is { } failed
-                ? failed.Blocked ?? $"{failed.Service} failed."
-                : null;
-        if (
+        {
+            var failed = deployment.Services.FirstOrDefault(p => p.State == DeploymentState.Failed);
+            return failed is null ? null : new(failed.Blocked ?? $"{failed.Service} failed.", failed.Service);
+        }
+
+        var isRollingBack =
             release.Services.Values.Any(change => change.IsToBeUndone)
-            || deployment.Services.Any(p => IsGoingBack(release, p))
-        )
+            || deployment.Services.Any(p => IsGoingBack(release, p));
+        if (isRollingBack)
             return null;
-        return
-            state.GetServices(deployment.Stack).FirstOrDefault(s => s is { IsRollingBack: true, IsHalted: true })
-                is { } halted
-            ? $"{failure.Reason} The rollback failed, too: {halted.HaltReason}"
-            : deployment.Services.FirstOrDefault(p => p.Service == failure.Service)?.Blocked
-                ?? $"{failure.Reason} {RolledBack}";
+
+        var own = deployment.Services.FirstOrDefault(p => p.Service == failure.Service)?.Blocked;
+        var halted = state
+            .GetServices(deployment.Stack)
+            .FirstOrDefault(s => s is { IsRollingBack: true, IsHalted: true });
+        if (halted is null)
+            return new(own ?? $"{failure.Reason} {RolledBack}", failure.Service);
+
+        // If another service has halted, the reason is made of two problems.
+        var service = halted.Name == failure.Service ? failure.Service : null;
+        return new($"{failure.Reason} The rollback failed, too: {halted.HaltReason}", service);
     }
 
     /// <returns>The services that a failed deployment leaves changed.</returns>
