@@ -66,6 +66,10 @@ public sealed record PlannedResourceChange(string Name, PlannedChangeType Kind, 
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>Describes the copies of the <see cref="Candidates"/>, for display; null if there is no more to say than the note.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Copies { get; init; }
 }
 
 /// <summary>The planned change to a service and its tasks.</summary>

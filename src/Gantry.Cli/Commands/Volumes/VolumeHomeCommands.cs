@@ -91,15 +91,7 @@ internal static class VolumeHomeCommands
     {
         foreach (var volume in preview.Plan.Volumes.Where(v => v.Candidates.Count > 0))
         {
-            context.Printer.WriteLine(
-                preview
-                    .Warnings.FirstOrDefault(w =>
-                        w.StartsWith($"Volume {volume.Name} exists", StringComparison.Ordinal)
-                    )
-                    ?.Split(" Choose one")[0]
-                    ?? volume.Note
-                    ?? ""
-            );
+            context.Printer.WriteLine(volume.Copies ?? volume.Note ?? "");
             context.Printer.WriteRaw(
                 $"Which node's copy of {volume.Name} should be used? [{string.Join('/', volume.Candidates)}] "
             );

@@ -64,11 +64,16 @@ internal sealed class DeployStackOperation(
     )
     {
         var choices = await volumes.FindChoicesAsync(deploy.Prepared.Stack, ct);
+        var messages = choices.ConvertAll(choice => choice.Message);
         if (choices.Count > 0 && !deploy.Call.IsDryRun)
-            return executor.Refuse(StackChangeOutcome.Rejected.FromProblems(choices), deploy.Call);
+            return executor.Refuse(StackChangeOutcome.Rejected.FromProblems(messages), deploy.Call);
 
         var report = await executor.RunAsync(Apply, deploy.Call, ct);
-        return report with { Warnings = [.. choices, .. report.Outcome.Warnings] };
+        return report with
+        {
+            Plan = isMinimal => VolumeCopyChoice.AddTo(report.Plan(isMinimal), choices),
+            Warnings = [.. messages, .. report.Outcome.Warnings],
+        };
 
         StackChangeOutcome Apply(ChangeContext context)
         {

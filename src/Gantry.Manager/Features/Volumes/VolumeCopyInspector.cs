@@ -80,26 +80,26 @@ internal sealed class VolumeCopyInspector(StateStore store, NodeClient nodeClien
             ? RefreshAsync([.. names, .. names.Select(VolumeStandby.GetName)], ct)
             : Task.CompletedTask;
 
-    /// <summary>
-    /// Returns one text for each volume of a stack whose copy a user must choose before it is deployed.
-    /// </summary>
-    public async Task<List<string>> FindChoicesAsync(StackSpec stack, CancellationToken ct)
+    /// <summary>Returns the volumes of a stack whose copy a user must choose before it is deployed.</summary>
+    public async Task<List<VolumeCopyChoice>> FindChoicesAsync(StackSpec stack, CancellationToken ct)
     {
-        var choices = new List<string>();
-        foreach (
-            var uses in FindHomeless(stack)
-                .GroupBy(v => v.Name)
-                .Where(uses => IsUndecided(store.Current, uses.Key, uses.Any(u => u.IsPerNode)))
-        )
+        var undecided = FindHomeless(stack)
+            .GroupBy(v => v.Name)
+            .Where(uses => IsUndecided(store.Current, uses.Key, uses.Any(u => u.IsPerNode)))
+            .Select(uses => uses.Key);
+        var choices = new List<VolumeCopyChoice>();
+        foreach (var volume in undecided)
         {
+            var copies = string.Join("; ", await DescribeCopiesAsync(volume, ct));
+            var others = EmptyStartFinder
+                .DescribeCopies(store.Current, volume)
+                .Select(advice => $" Another copy may be newer. {advice}");
             choices.Add(
-                $"Volume {uses.Key} exists already, and it is unknown which copy has the current data. {string.Join("; ", await DescribeCopiesAsync(uses.Key, ct))}. "
-                    + $"Choose one with 'gantry volume use {uses.Key} --node NODE', or start empty with 'gantry volume reset {uses.Key}'. Then deploy again."
-                    + string.Concat(
-                        EmptyStartFinder
-                            .DescribeCopies(store.Current, uses.Key)
-                            .Select(advice => $" Another copy may be newer. {advice}")
-                    )
+                new VolumeCopyChoice(
+                    volume,
+                    $"Volume {volume} exists already, and it is unknown which copy has the current data. {copies}.",
+                    $"Choose one with 'gantry volume use {volume} --node NODE', or start empty with 'gantry volume reset {volume}'. Then deploy again.{string.Concat(others)}"
+                )
             );
         }
 
