@@ -74,9 +74,7 @@ internal static class ApiProblemTranslator
         {
             "unauthorized" =>
                 "Log in again with gantry login. If GANTRY_TOKEN is set, that token is used instead of the login.",
-
-            // A message that names a command already contains the fix.
-            "precondition_failed" when !problem.Detail.Contains("'gantry ", StringComparison.Ordinal) =>
+            "precondition_failed" when !problem.NamesCommand =>
                 "Someone else has made a change in the meantime. Review the plan, then retry.",
             "file_conflict" => "The compose file can answer too: x-gantry: {files: {config: [PATH], data: [PATH]}}",
             "engine_unavailable" => "Run gantry doctor to see what is wrong with Docker.",

@@ -11,12 +11,14 @@ internal sealed record ServiceEtagPrecondition(ClusterRevision? Seen)
 {
     public static readonly ServiceEtagPrecondition None = new((ClusterRevision?)null);
 
-    /// <returns>A message that describes the mismatch, or null if the precondition is met.</returns>
-    public string? Check(Snapshot state, Service service)
+    /// <returns>Null if the precondition is met.</returns>
+    public PreconditionFailure? Check(Snapshot state, Service service)
     {
         var current = state.GetModifiedRevision(StoredObjectKey.FromId(service.Id));
         return Seen is { } seenRevision && current != seenRevision
-            ? $"Service '{service.FullName}' has changed: it is at revision {current}, but the request expects {seenRevision}. Read the service again, then retry."
+            ? new PreconditionFailure(
+                $"Service '{service.FullName}' has changed: it is at revision {current}, but the request expects {seenRevision}. Read the service again, then retry."
+            )
             : null;
     }
 }

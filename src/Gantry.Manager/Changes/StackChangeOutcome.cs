@@ -61,7 +61,7 @@ internal abstract record StackChangeOutcome
     public sealed record Conflict(string Reason) : StackChangeOutcome;
 
     /// <summary>The object has changed since the caller last read it.</summary>
-    public sealed record PreconditionFailed(string Reason) : StackChangeOutcome;
+    public sealed record PreconditionFailed(PreconditionFailure Failure) : StackChangeOutcome;
 
     /// <summary>A field or change that is not supported, by name.</summary>
     public sealed record Rejected(string Reason) : StackChangeOutcome

@@ -13,17 +13,24 @@ internal sealed record StackEtagPrecondition(string? Seen = null, bool MustExist
 {
     public static readonly StackEtagPrecondition None = new();
 
-    /// <returns>A message that describes the mismatch, or null if the precondition is met.</returns>
-    public string? Check(string name, Stack? stack)
+    /// <returns>Null if the precondition is met.</returns>
+    public PreconditionFailure? Check(string name, Stack? stack)
     {
         if (MustBeNew && stack is not null)
-            return $"Stack '{name}' already exists at revision {stack.Revision}. To replace it, deploy without If-None-Match.";
+            return new PreconditionFailure(
+                $"Stack '{name}' already exists at revision {stack.Revision}. To replace it, deploy without If-None-Match."
+            );
         if (stack is null)
             return Seen is null && !MustExist
                 ? null
-                : $"Stack '{name}' no longer exists. List stacks with 'gantry stack ls'.";
+                : new PreconditionFailure(
+                    $"Stack '{name}' no longer exists. List stacks with 'gantry stack ls'.",
+                    NamesCommand: true
+                );
         return Seen is null || Seen == StackETag.Compute(stack)
             ? null
-            : $"Stack '{name}' was changed by {stack.UpdatedBy} since it was read and is now at revision {stack.Revision}. Review the plan, then retry.";
+            : new PreconditionFailure(
+                $"Stack '{name}' was changed by {stack.UpdatedBy} since it was read and is now at revision {stack.Revision}. Review the plan, then retry."
+            );
     }
 }

@@ -91,7 +91,15 @@ internal static class ApiProblemFactory
     public static ApiProblemException CreateLogsGone(string detail) => Create(410, "Logs gone", "logs_gone", detail);
 
     public static ApiProblemException CreatePreconditionFailed(string detail) =>
-        Create(412, "Changed in the meantime", "precondition_failed", detail);
+        CreatePreconditionFailed(new PreconditionFailure(detail));
+
+    public static ApiProblemException CreatePreconditionFailed(PreconditionFailure failure) =>
+        new(
+            Create(412, "Changed in the meantime", "precondition_failed", failure.Message).Problem with
+            {
+                NamesCommand = failure.NamesCommand,
+            }
+        );
 
     public static ApiProblemException CreateTooLarge(string detail) => Create(413, "Too large", "too_large", detail);
 

@@ -28,7 +28,7 @@ internal static class ChangeResponseMapper
         {
             StackChangeOutcome.NotFound(var reason) => ApiProblemFactory.CreateNotFound(reason),
             StackChangeOutcome.Conflict(var reason) => ApiProblemFactory.CreateConflict(reason),
-            StackChangeOutcome.PreconditionFailed(var reason) => ApiProblemFactory.CreatePreconditionFailed(reason),
+            StackChangeOutcome.PreconditionFailed(var failure) => ApiProblemFactory.CreatePreconditionFailed(failure),
             StackChangeOutcome.Rejected { FileConflicts: [_, ..] conflicts } => ApiProblemFactory.CreateFileConflict(
                 conflicts
             ),

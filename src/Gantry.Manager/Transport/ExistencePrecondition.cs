@@ -1,3 +1,5 @@
+using Gantry.Manager.Changes;
+
 namespace Gantry.Manager.Transport;
 
 /// <summary>
@@ -12,7 +14,10 @@ internal readonly record struct ExistencePrecondition(bool MustExist = false, bo
     {
         if (MustBeNew && stored is not null)
             throw ApiProblemFactory.CreatePreconditionFailed(
-                $"The {kind} '{name}' already exists. To change it, use 'gantry {kind} update'."
+                new PreconditionFailure(
+                    $"The {kind} '{name}' already exists. To change it, use 'gantry {kind} update'.",
+                    NamesCommand: true
+                )
             );
         if (MustExist && stored is null)
             throw ApiProblemFactory.CreateNotFound(

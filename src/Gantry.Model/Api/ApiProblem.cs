@@ -21,6 +21,10 @@ public sealed record ApiProblem(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Danger>? Dangers { get; init; }
 
+    /// <summary>For the code <c>precondition_failed</c>: the detail names the command to run, so it needs no further advice.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NamesCommand { get; init; }
+
     /// <summary>For the code <c>file_conflict</c>: what must be answered.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<FileConflict>? FileConflicts { get; init; }

@@ -1,3 +1,4 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 
@@ -8,14 +9,17 @@ namespace Gantry.Manager.Features.Nodes;
 internal readonly record struct JoinTokenEtagPrecondition(ClusterRevision? Seen)
 {
     /// <param name="id">Null when the token is about to be created.</param>
-    /// <returns>A message that describes the mismatch, or null if the precondition is met.</returns>
-    public string? Check(Snapshot state, JoinTokenId? id)
+    /// <returns>Null if the precondition is met.</returns>
+    public PreconditionFailure? Check(Snapshot state, JoinTokenId? id)
     {
         if (Seen is not { } seenRevision)
             return null;
         var current = id is { } token ? state.GetModifiedRevision(StoredObjectKey.FromId(token)) : null;
         return current == seenRevision
             ? null
-            : $"The request expects a join token at revision {seenRevision}, but {(current is null ? "there is none yet" : $"it is of {current}")}. List join tokens with 'gantry node token ls', then retry.";
+            : new PreconditionFailure(
+                $"The request expects a join token at revision {seenRevision}, but {(current is null ? "there is none yet" : $"it is of {current}")}. List join tokens with 'gantry node token ls', then retry.",
+                NamesCommand: true
+            );
     }
 }

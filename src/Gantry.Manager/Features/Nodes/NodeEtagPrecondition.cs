@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Gantry.Manager.Changes;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
@@ -31,9 +32,11 @@ internal sealed record NodeEtagPrecondition(string? Seen)
         )[..TagLength];
     }
 
-    /// <returns>A message that describes the mismatch, or null if the precondition is met.</returns>
-    public string? Check(Node node) =>
+    /// <returns>Null if the precondition is met.</returns>
+    public PreconditionFailure? Check(Node node) =>
         Seen is null || Seen == GetETag(node)
             ? null
-            : $"The availability or labels of node '{node.Name}' have changed since they were read. Read them again, then retry.";
+            : new PreconditionFailure(
+                $"The availability or labels of node '{node.Name}' have changed since they were read. Read them again, then retry."
+            );
 }

@@ -80,7 +80,10 @@ internal sealed class ResourceRoutes(StateStore store, SharedVolumeHandler volum
     {
         if (request.MustBeNew && resource is not null)
             throw ApiProblemFactory.CreatePreconditionFailed(
-                $"The {resource} already exists. Choose another name. If it has failed, see 'gantry operation ls', and repair it."
+                new PreconditionFailure(
+                    $"The {resource} already exists. Choose another name. If it has failed, see 'gantry operation ls', and repair it.",
+                    NamesCommand: true
+                )
             );
         if ((request.MustExist && resource is null) || (request.IfMatch is { } seen && seen != $"{resource?.Version}"))
             throw ApiProblemFactory.CreatePreconditionFailed(

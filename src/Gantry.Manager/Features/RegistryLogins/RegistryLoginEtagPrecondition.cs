@@ -1,3 +1,4 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Model.Registries;
 
@@ -11,16 +12,23 @@ namespace Gantry.Manager.Features.RegistryLogins;
 /// <param name="MustBeNew">The registry must not have a login yet.</param>
 internal sealed record RegistryLoginEtagPrecondition(ClusterRevision? Seen, bool MustBeNew)
 {
-    /// <returns>A message that describes the mismatch, or null if the precondition is met.</returns>
-    public string? Check(Snapshot state, string host)
+    /// <returns>Null if the precondition is met.</returns>
+    public PreconditionFailure? Check(Snapshot state, string host)
     {
         var current = state.GetModifiedRevision(StoredObjectKey.FromName<StoredRegistryLogin>(host));
         if (MustBeNew && current is not null)
-            return $"A login for registry '{host}' already exists. Retry without If-None-Match to replace it.";
+            return new PreconditionFailure(
+                $"A login for registry '{host}' already exists. Retry without If-None-Match to replace it."
+            );
         if (Seen is not { } seenRevision || current == seenRevision)
             return null;
         return current is { } changed
-            ? $"The login for registry '{host}' has changed: it is at revision {changed}, but the request expects {seenRevision}. Read the login again, then retry."
-            : $"The login for registry '{host}' was removed after you read it (revision {seenRevision}), so nothing was changed. List logins with 'gantry registry ls'.";
+            ? new PreconditionFailure(
+                $"The login for registry '{host}' has changed: it is at revision {changed}, but the request expects {seenRevision}. Read the login again, then retry."
+            )
+            : new PreconditionFailure(
+                $"The login for registry '{host}' was removed after you read it (revision {seenRevision}), so nothing was changed. List logins with 'gantry registry ls'.",
+                NamesCommand: true
+            );
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gantry.Manager.Changes;
 using Gantry.Model.Secrets;
 
 namespace Gantry.Manager.Features.Secrets;
@@ -12,14 +13,19 @@ namespace Gantry.Manager.Features.Secrets;
 internal sealed record SecretEtagPrecondition(string? Seen, bool MustBeNew)
 {
     /// <param name="newest">The newest version, or null if there is none.</param>
-    /// <returns>A message that describes the mismatch, or null if the precondition is met.</returns>
-    public string? Check(SecretKind kind, string name, StoredSecretVersion? newest)
+    /// <returns>Null if the precondition is met.</returns>
+    public PreconditionFailure? Check(SecretKind kind, string name, StoredSecretVersion? newest)
     {
         if (MustBeNew && newest is not null)
-            return $"The {SecretKindNames.Format(kind)} {name} already exists. To store a new version, use 'gantry {SecretKindNames.Format(kind)} set'.";
+            return new PreconditionFailure(
+                $"The {SecretKindNames.Format(kind)} {name} already exists. To store a new version, use 'gantry {SecretKindNames.Format(kind)} set'.",
+                NamesCommand: true
+            );
         return Seen is null || Seen == GetETag(newest)
             ? null
-            : $"The {SecretKindNames.Format(kind)} {name} has changed since it was read. Read it again, then retry.";
+            : new PreconditionFailure(
+                $"The {SecretKindNames.Format(kind)} {name} has changed since it was read. Read it again, then retry."
+            );
     }
 
     public static string? GetETag(StoredSecretVersion? newest) =>

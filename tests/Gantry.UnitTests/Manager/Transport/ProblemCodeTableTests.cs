@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 
@@ -39,10 +40,17 @@ public sealed partial class ProblemCodeTableTests
         let arguments = maker.GetParameters().Select(CreateArgument)
         select ((ApiProblemException)maker.Invoke(null, [.. arguments])!).Problem;
 
-    private static object CreateArgument(ParameterInfo parameter) =>
-        parameter.ParameterType == typeof(string) ? "x"
-        : parameter.ParameterType == typeof(bool) ? false
-        : Array.CreateInstance(parameter.ParameterType.GenericTypeArguments[0], 0);
+    private static object CreateArgument(ParameterInfo parameter)
+    {
+        var type = parameter.ParameterType;
+        if (type == typeof(string))
+            return "x";
+        if (type == typeof(bool))
+            return false;
+        if (type == typeof(PreconditionFailure))
+            return new PreconditionFailure("x");
+        return Array.CreateInstance(type.GenericTypeArguments[0], 0);
+    }
 
     private static string Document([CallerFilePath] string here = "") =>
         Path.GetFullPath(
