@@ -9,13 +9,16 @@ internal static class DangerFinder
 {
     public static List<SuspectedDanger> Find(Snapshot previous, Snapshot changed, string stack, bool isUnattended)
     {
-        var (before, after) = (DeclaredStack.Read(previous, stack), DeclaredStack.Read(changed, stack));
-        return
+        var before = DeclaredStack.Read(previous, stack);
+        var after = DeclaredStack.Read(changed, stack);
+        List<SuspectedDanger> dangers =
         [
             .. SecondWriterFinder.FindDangers(before, after),
             .. FindEmptyStarts(before, after),
-            .. isUnattended ? FindAbandonedData(before, after, [.. VolumeSwitchFinder.Find(before, after)]) : [],
         ];
+        if (isUnattended)
+            dangers.AddRange(FindAbandonedData(before, after));
+        return dangers;
     }
 
     /// <summary>Returns the dangers of the kind <c>empty-start</c>.</summary>
@@ -23,54 +26,83 @@ internal static class DangerFinder
         [
             .. EmptyStartFinder.Find(before, after),
             .. EmptyStartFinder.FindMovedDataFolders(before, after),
-            .. from change in VolumeSwitchFinder.Find(before, after)
-            where change.StartsEmpty
-            from volume in change.Volumes
-            select new SuspectedDanger(Danger.EmptyStart, volume, change.DescribeEmptyStart(volume))
-            {
-                NeedsData = true,
-            },
+            .. FindSwitchesToEmptyVolumes(before, after),
         ];
 
-    private static IEnumerable<SuspectedDanger> FindAbandonedData(
-        DeclaredStack before,
-        DeclaredStack after,
-        List<VolumeSwitch> switches
-    )
+    private static IEnumerable<SuspectedDanger> FindSwitchesToEmptyVolumes(DeclaredStack before, DeclaredStack after)
+    {
+        foreach (var change in VolumeSwitchFinder.Find(before, after).Where(change => change.StartsEmpty))
+        {
+            foreach (var volume in change.Volumes)
+                yield return new SuspectedDanger(Danger.EmptyStart, volume, change.DescribeEmptyStart(volume))
+                {
+                    NeedsData = true,
+                };
+        }
+    }
+
+    private static IEnumerable<SuspectedDanger> FindAbandonedData(DeclaredStack before, DeclaredStack after)
     {
         if (after.Services.Count == 0 && before.Services.Count > 0)
             return [new(Danger.AbandonedData, after.Name, "The compose files have no services.")];
+        return
+        [
+            .. FindSwitchedVolumes(before, after),
+            .. before.Services.SelectMany(service => FindUnmountedVolumes(before, after, service)),
+            .. FindUnmountedFolders(before, after),
+        ];
+    }
 
-        var switched =
-            from change in switches
-            from volume in change.Volumes
-            select new SuspectedDanger(Danger.AbandonedData, volume, change.Describe()) { NeedsData = true };
-        var unmounted =
-            from service in before.Services
-            from mount in DeclaredStack.GetVolumeMounts(service)
-            where !after.Mounts(mount.Source!)
-            from volume in before.FindExisting(mount.Source!)
-            where !after.ReadOthers().Prepend(after).Any(stack => stack.Mounts(volume))
-            select Create(service, "volume", volume) with
-            {
-                NeedsData = true,
-            };
+    private static IEnumerable<SuspectedDanger> FindSwitchedVolumes(DeclaredStack before, DeclaredStack after)
+    {
+        foreach (var change in VolumeSwitchFinder.Find(before, after))
+        {
+            foreach (var volume in change.Volumes)
+                yield return new SuspectedDanger(Danger.AbandonedData, volume, change.Describe()) { NeedsData = true };
+        }
+    }
+
+    private static IEnumerable<SuspectedDanger> FindUnmountedVolumes(
+        DeclaredStack before,
+        DeclaredStack after,
+        Service service
+    )
+    {
+        var dropped = DeclaredStack
+            .GetVolumeMounts(service)
+            .Select(mount => mount.Source!)
+            .Where(template => !after.Mounts(template));
+        foreach (var volume in dropped.SelectMany(before.FindExisting))
+        {
+            var isMounted = after.Mounts(volume) || after.ReadOthers().Any(stack => stack.Mounts(volume));
+            if (!isMounted)
+                yield return CreateUnused(service, "volume", volume) with
+                {
+                    NeedsData = true,
+                };
+        }
+    }
+
+    private static IEnumerable<SuspectedDanger> FindUnmountedFolders(DeclaredStack before, DeclaredStack after)
+    {
         var mounted = after
             .Services.SelectMany(service => service.FileSpec.Container.Mounts)
             .Select(mount => mount.Source)
-            .ToList();
-        var folders =
-            from service in before.Services
-            from path in HostPaths.GetWritable(service.FileSpec.Container)
-            where !mounted.Contains(path)
-            select Create(service, "folder", path);
-        return [.. switched, .. unmounted, .. folders];
-
-        static SuspectedDanger Create(Service service, string noun, string subject) =>
-            new(
-                Danger.AbandonedData,
-                subject,
-                $"No service would use the data that {service.FullName} has in {noun} {subject}. To keep it in use, mount it in a service."
-            );
+            .ToHashSet();
+        foreach (var service in before.Services)
+        {
+            foreach (var path in HostPaths.GetWritable(service.FileSpec.Container))
+            {
+                if (!mounted.Contains(path))
+                    yield return CreateUnused(service, "folder", path);
+            }
+        }
     }
+
+    private static SuspectedDanger CreateUnused(Service service, string noun, string subject) =>
+        new(
+            Danger.AbandonedData,
+            subject,
+            $"No service would use the data that {service.FullName} has in {noun} {subject}. To keep it in use, mount it in a service."
+        );
 }

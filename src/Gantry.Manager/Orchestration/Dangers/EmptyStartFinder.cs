@@ -2,6 +2,7 @@ using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
+using Gantry.Model.Nodes;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
@@ -11,65 +12,96 @@ namespace Gantry.Manager.Orchestration.Dangers;
 /// <summary>Finds the volumes that a change would create empty, although a copy of their earlier data exists. Pure.</summary>
 internal static class EmptyStartFinder
 {
-    // A volume that was in use before is not new. If it has no data, a user has reset it.
-    public static IEnumerable<SuspectedDanger> Find(DeclaredStack before, DeclaredStack after) =>
-        from copies in FindOnNodes(after.State)
-            .Concat(FindBackups(after))
-            .Concat(FindDumps(after))
-            .GroupBy(copy => copy.Volume)
-        where !before.Services.Any(service => Uses(service, copies.Key))
-        let user = after.Services.FirstOrDefault(service => Uses(service, copies.Key))
-        where user is not null && after.WouldCreate(copies.Key)
-        select new SuspectedDanger(
-            Danger.EmptyStart,
-            copies.Key,
-            $"{user.FullName} would start with an empty volume {copies.Key}, although a copy of its earlier data exists. {string.Join(' ', copies.Select(copy => copy.Advice))}"
-        )
+    public static IEnumerable<SuspectedDanger> Find(DeclaredStack before, DeclaredStack after)
+    {
+        var all = FindOnNodes(after.State).Concat(FindBackups(after)).Concat(FindDumps(after));
+        foreach (var copies in all.GroupBy(copy => copy.Volume))
         {
-            CopyId = string.Join(' ', copies.Select(copy => copy.Id)),
-        };
+            // A volume that was in use before is not new. If it has no data, a user has reset it.
+            var volume = copies.Key;
+            if (before.Services.Any(service => Uses(service, volume)))
+                continue;
+            var user = after.Services.FirstOrDefault(service => Uses(service, volume));
+            if (user is null || !after.WouldCreate(volume))
+                continue;
+
+            var advice = string.Join(' ', copies.Select(copy => copy.Advice));
+            yield return new SuspectedDanger(
+                Danger.EmptyStart,
+                volume,
+                $"{user.FullName} would start with an empty volume {volume}, although a copy of its earlier data exists. {advice}"
+            )
+            {
+                CopyId = string.Join(' ', copies.Select(copy => copy.Id)),
+            };
+        }
+    }
 
     /// <summary>Says how to use the standby and kept copies of a volume, in one sentence for each kind.</summary>
     public static IEnumerable<string> DescribeCopies(Snapshot state, string volume) =>
         FindOnNodes(state).Where(copy => copy.Volume == volume).Select(copy => copy.Advice);
 
     /// <summary>Finds the services that would look for their database in another folder of the same volume.</summary>
-    public static IEnumerable<SuspectedDanger> FindMovedDataFolders(DeclaredStack before, DeclaredStack after) =>
-        from service in after.Services
-        let old = before.Find(service.Name)
-        where old is not null
-        from mount in DeclaredStack.GetVolumeMounts(service)
-        let previous = DeclaredStack
+    public static IEnumerable<SuspectedDanger> FindMovedDataFolders(DeclaredStack before, DeclaredStack after)
+    {
+        foreach (var service in after.Services)
+        {
+            var old = before.Find(service.Name);
+            if (old is null)
+                continue;
+            foreach (var mount in DeclaredStack.GetVolumeMounts(service))
+            {
+                if (FindMovedDataFolder(old, service, mount) is { } danger)
+                    yield return danger;
+            }
+        }
+    }
+
+    private static SuspectedDanger? FindMovedDataFolder(Service old, Service service, Mount mount)
+    {
+        var hasPostgresFolder = HasPostgresFolder(service, mount);
+        var previous = DeclaredStack
             .GetVolumeMounts(old)
-            .Where(other =>
-                other.Source == mount.Source && (other.Target == mount.Target || HasPostgresFolder(service, mount))
-            )
-            .MaxBy(other => other.Target == mount.Target)
-        let folder = GetDataFolder(service, mount)
-        where previous is not null && GetDataFolder(old, previous) != folder
-        where HasPostgresFolder(service, mount) || previous.Subpath != mount.Subpath
-        select new SuspectedDanger(
+            .Where(other => other.Source == mount.Source && (other.Target == mount.Target || hasPostgresFolder))
+            .MaxBy(other => other.Target == mount.Target);
+        if (previous is null)
+            return null;
+        if (!hasPostgresFolder && previous.Subpath == mount.Subpath)
+            return null;
+        var oldFolder = GetDataFolder(old, previous);
+        var folder = GetDataFolder(service, mount);
+        if (folder == oldFolder)
+            return null;
+
+        return new SuspectedDanger(
             Danger.EmptyStart,
             mount.Source!,
             $"{service.FullName} would create an empty database in the folder /{folder} of volume {mount.Source}, beside the one that it has. Keep PGDATA and the mount as they were, or stop the service and move its files first."
         )
         {
             NeedsDatabaseIn = $"/{previous.Subpath?.Trim('/')}",
-            IsNewFolder = path =>
-                path == folder || MayBeImageFolder(service, mount, GetDataFolder(old, previous), path),
+            IsNewFolder = path => path == folder || MayBeImageFolder(service, mount, oldFolder, path),
         };
+    }
 
     // Without PGDATA in the file, the image chooses a folder below the mount.
-    private static bool MayBeImageFolder(Service service, Mount mount, string before, string path) =>
-        !service.Spec.Container.Environment.ContainsKey("PGDATA")
-        && ProjectFile.Contains(mount.Subpath?.Trim('/') ?? "", path)
-        && (before is "" ? path is not "" : !ProjectFile.Contains(before, path));
+    private static bool MayBeImageFolder(Service service, Mount mount, string oldFolder, string path)
+    {
+        if (service.Spec.Container.Environment.ContainsKey("PGDATA"))
+            return false;
+        if (!ProjectFile.Contains(mount.Subpath?.Trim('/') ?? "", path))
+            return false;
+        return oldFolder is "" ? path is not "" : !ProjectFile.Contains(oldFolder, path);
+    }
 
     /// <returns>The folder of the volume in which the service looks for its data, such as <c>18/docker</c>.</returns>
-    private static string GetDataFolder(Service service, Mount mount) =>
-        $"{mount.Subpath?.TrimEnd('/')}{(HasPostgresFolder(service, mount) ? GetPostgresFolder(service)[mount.Target.TrimEnd('/').Length..] : "")}".Trim(
-            '/'
-        );
+    private static string GetDataFolder(Service service, Mount mount)
+    {
+        var folder = mount.Subpath?.TrimEnd('/') ?? "";
+        if (HasPostgresFolder(service, mount))
+            folder += GetPostgresFolder(service)[mount.Target.TrimEnd('/').Length..];
+        return folder.Trim('/');
+    }
 
     private static bool HasPostgresFolder(Service service, Mount mount) =>
         UnixPath.Contains(mount.Target, GetPostgresFolder(service));
@@ -81,10 +113,8 @@ internal static class EmptyStartFinder
     {
         var slots = Enumerable.Range(1, DeclaredStack.GetMaxReplicas(service));
         var container = service.FileSpec.Container;
-        if (
-            service.GetVolumes(container).FirstOrDefault(name => VolumeNameTemplate.Matches(name, volume)) is
-            { } template
-        )
+        var template = service.GetVolumes(container).FirstOrDefault(name => VolumeNameTemplate.Matches(name, volume));
+        if (template is not null)
             return service.FileSpec.Mode.IsGlobal
                 || slots.Any(slot => VolumeNameTemplate.Expand(template, slot, node: null) == volume);
 
@@ -96,58 +126,92 @@ internal static class EmptyStartFinder
             );
     }
 
-    private static IEnumerable<DataCopy> FindOnNodes(Snapshot state) =>
-        from node in state.Nodes
-        from name in node.GetVolumeNames()
-        let kept = SetAsideVolumeName.FindOriginal(name)
-        let volume = kept ?? name[..Math.Max(0, name.LastIndexOf('.'))]
-        where kept is not null || VolumeStandby.GetName(volume) == name
-        orderby name descending
-        group (node, name) by (Volume: volume, Kind: kept is null ? "standby" : "kept") into copies
-        let newest = copies.First()
-        select new DataCopy(
-            copies.Key.Volume,
-            newest.node.FindMarker(newest.name)?.Lineage ?? $"{newest.node.Id}/{newest.name}",
-            $"To use the {copies.Key.Kind} copy on node {newest.node.Name}, run 'gantry volume backup {newest.name} FILE --node {newest.node.Name}' and 'gantry volume restore {copies.Key.Volume} FILE --node {newest.node.Name}'."
-        );
+    /// <summary>Returns the newest standby copy and the newest kept copy of each volume.</summary>
+    private static IEnumerable<DataCopy> FindOnNodes(Snapshot state)
+    {
+        var newest = state
+            .Nodes.SelectMany(ListRenamedCopies)
+            .OrderByDescending(copy => copy.Name)
+            .DistinctBy(copy => (copy.Volume, copy.Kind));
+        foreach (var (node, name, volume, kind) in newest)
+            yield return new DataCopy(
+                volume,
+                node.FindMarker(name)?.Lineage ?? $"{node.Id}/{name}",
+                $"To use the {kind} copy on node {node.Name}, run 'gantry volume backup {name} FILE --node {node.Name}' and 'gantry volume restore {volume} FILE --node {node.Name}'."
+            );
+    }
 
-    private static IEnumerable<DataCopy> FindBackups(DeclaredStack stack) =>
-        from backup in stack.State.GetAll<VolumeBackup>()
-        from snapshot in backup.Snapshots
-        where snapshot is { IsDump: false, Files: > 0 }
-        group backup by snapshot.Volume into backups
-        let newest = backups.MaxBy(backup => backup.CreatedAt)
-        // The whole backup would also replace the volumes that still exist.
-        let target = newest.Snapshots.All(part => stack.FindExisting(part.Volume) is [])
-            ? newest.Id
-            : $"{backups.Key} --at {newest.CreatedAt.AddSeconds(1).UtcDateTime:s}Z"
-        select new DataCopy(
-            backups.Key,
-            newest.Id,
-            $"To use the backup of {newest.CreatedAt:u}, run 'gantry backup restore {target}'."
-        );
+    private static IEnumerable<RenamedCopy> ListRenamedCopies(Node node)
+    {
+        foreach (var name in node.GetVolumeNames())
+        {
+            if (SetAsideVolumeName.FindOriginal(name) is { } original)
+            {
+                yield return new RenamedCopy(node, name, original, "kept");
+                continue;
+            }
 
-    // A dump does not say from which volume it is, so it counts only if the service has none of them left.
-    private static IEnumerable<DataCopy> FindDumps(DeclaredStack stack) =>
-        from service in stack.Services
-        join backup in stack
+            var volume = name[..Math.Max(0, name.LastIndexOf('.'))];
+            if (VolumeStandby.GetName(volume) == name)
+                yield return new RenamedCopy(node, name, volume, "standby");
+        }
+    }
+
+    private static IEnumerable<DataCopy> FindBackups(DeclaredStack stack)
+    {
+        var byVolume = stack
+            .State.GetAll<VolumeBackup>()
+            .SelectMany(backup => backup.Snapshots, (backup, snapshot) => (Backup: backup, Snapshot: snapshot))
+            .Where(part => part.Snapshot is { IsDump: false, Files: > 0 })
+            .GroupBy(part => part.Snapshot.Volume, part => part.Backup);
+        foreach (var backups in byVolume)
+        {
+            var volume = backups.Key;
+            var newest = backups.MaxBy(backup => backup.CreatedAt)!;
+
+            // The whole backup would also replace the volumes that still exist.
+            var areAllGone = newest.Snapshots.All(part => stack.FindExisting(part.Volume) is []);
+            var target = areAllGone ? newest.Id : $"{volume} --at {newest.CreatedAt.AddSeconds(1).UtcDateTime:s}Z";
+            yield return new DataCopy(
+                volume,
+                newest.Id,
+                $"To use the backup of {newest.CreatedAt:u}, run 'gantry backup restore {target}'."
+            );
+        }
+    }
+
+    private static IEnumerable<DataCopy> FindDumps(DeclaredStack stack)
+    {
+        var dumps = stack
             .State.GetAll<VolumeBackup>()
             .Where(backup => backup.Snapshots.Any(snapshot => snapshot.IsDump))
-            on service.FullName equals backup.Service
-            into dumps
-        let newest = dumps.MaxBy(backup => backup.CreatedAt)
-        where newest is not null
-        let volumes = DeclaredStack
-            .GetVolumeMounts(service)
-            .Where(mount => !mount.ReadOnly)
-            .Select(mount => mount.Source!)
-        where volumes.All(stack.WouldCreate)
-        from volume in volumes.Take(1)
-        select new DataCopy(
-            VolumeNameTemplate.Expand(volume, slot: 1, node: null),
-            newest.Id,
-            $"To use the dump of {newest.CreatedAt:u}, start empty, and pipe 'gantry backup cat {newest.Id}' into the database's client."
-        );
+            .ToLookup(backup => backup.GetPlanId());
+        foreach (var service in stack.Services)
+        {
+            var newest = dumps[BackupPlanId.ForService(service.FullName)].MaxBy(backup => backup.CreatedAt);
+            if (newest is null)
+                continue;
+
+            // A dump does not say from which volume it is, so it counts only if the service has none of them left.
+            var volumes = DeclaredStack
+                .GetVolumeMounts(service)
+                .Where(mount => !mount.ReadOnly)
+                .Select(mount => mount.Source!)
+                .ToList();
+            if (volumes.Count == 0 || !volumes.TrueForAll(stack.WouldCreate))
+                continue;
+            yield return new DataCopy(
+                VolumeNameTemplate.Expand(volumes[0], slot: 1, node: null),
+                newest.Id,
+                $"To use the dump of {newest.CreatedAt:u}, start empty, and pipe 'gantry backup cat {newest.Id}' into the database's client."
+            );
+        }
+    }
 
     private sealed record DataCopy(string Volume, string Id, string Advice);
+
+    /// <param name="Name">Its name on the node.</param>
+    /// <param name="Volume">The volume that it is a copy of.</param>
+    /// <param name="Kind">For display.</param>
+    private sealed record RenamedCopy(Node Node, string Name, string Volume, string Kind);
 }

@@ -11,14 +11,22 @@ namespace Gantry.Manager.Orchestration.Dangers;
 /// <summary>Finds the tasks that write to the same files. Pure.</summary>
 internal static class SecondWriterFinder
 {
+    private const string SafeOnlyForUploads = "That is safe for uploads, but not for a database.";
+
     /// <summary>Returns the pairs of writers that a change adds, or turns into databases.</summary>
     public static IEnumerable<SuspectedDanger> FindDangers(DeclaredStack before, DeclaredStack after)
     {
         var running = FindPairs(before).ToLookup(pair => pair.Key);
-        return from pair in FindPairs(after)
-            where !running[pair.Key].Any(old => old.IsDatabase || !pair.IsDatabase)
-            where pair.IsDatabase || (pair.One.IsVolume && after.FindExisting(pair.One.Source).Count > 0)
-            select pair.ToDanger(pair.Describe("It holds a database, which a second writer corrupts."));
+        foreach (var pair in FindPairs(after))
+        {
+            var isKnown = running[pair.Key].Any(old => old.IsDatabase || !pair.IsDatabase);
+            if (isKnown)
+                continue;
+            var mayHoldDatabase =
+                pair.IsDatabase || (pair.One.IsVolume && after.FindExisting(pair.One.Source).Count > 0);
+            if (mayHoldDatabase)
+                yield return pair.ToDanger(pair.Describe("It holds a database, which a second writer corrupts."));
+        }
     }
 
     /// <summary>Returns the databases whose server a one-off command would start a second time. Their tools are no danger.</summary>
@@ -35,26 +43,30 @@ internal static class SecondWriterFinder
             .ReadOthers()
             .Where(other => !other.IsStopped)
             .Prepend(stack with { Services = [.. stack.Services, .. commands] });
-        return from pair in Join([.. GetWriters(stack, command)], running.SelectMany(GetWriters))
-            where pair.RunsSameProgram && (pair.IsDatabase || pair.One.IsVolume)
-            let other = pair.Other.Service
-            select pair.ToDanger(
-                $"The command would start the program of {other.FullName} a second time on {pair.One.Source}. That holds a database, which a second writer corrupts. Name another command, or stop {other.FullName} first."
+        foreach (var pair in Join([.. GetWriters(stack, command)], running.SelectMany(GetWriters)))
+        {
+            var mayHoldDatabase = pair.IsDatabase || pair.One.IsVolume;
+            if (!pair.RunsSameProgram || !mayHoldDatabase)
+                continue;
+            var other = pair.Other.Service.FullName;
+            yield return pair.ToDanger(
+                $"The command would start the program of {other} a second time on {pair.One.Source}. That holds a database, which a second writer corrupts. Name another command, or stop {other} first."
             );
+        }
     }
 
     /// <summary>Describes the volumes that replicas share. That is right for uploads, and wrong for a database that is not recognized.</summary>
     public static IEnumerable<string> DescribeReplicas(DeclaredStack stack, string? service = null) =>
-        from writer in GetWriters(stack)
-        where (service is null || writer.Service.Name == service) && writer.IsVolume
-        where stack.GetVolumeSpec(writer.Source).IsLocal && IsSharedByReplicas(stack, writer)
-        select new WriterPair(writer, writer).Describe("That is safe for uploads, but not for a database.");
+        GetWriters(stack)
+            .Where(writer => service is null || writer.Service.Name == service)
+            .Where(writer => writer.IsLocalVolume && IsSharedByReplicas(stack, writer))
+            .Select(writer => new WriterPair(writer, writer).Describe(SafeOnlyForUploads));
 
     /// <summary>Describes the local volumes that another stack writes to, which the author of this one does not see.</summary>
     public static IEnumerable<string> DescribeOtherStacks(DeclaredStack stack) =>
-        from pair in FindAcrossStacks(stack, GetWriters(stack))
-        where pair.One.IsVolume && stack.GetVolumeSpec(pair.One.Source).IsLocal
-        select pair.Describe("That is safe for uploads, but not for a database.");
+        FindAcrossStacks(stack, GetWriters(stack))
+            .Where(pair => pair.One.IsLocalVolume)
+            .Select(pair => pair.Describe(SafeOnlyForUploads));
 
     private static IEnumerable<WriterPair> FindPairs(DeclaredStack stack)
     {
@@ -71,35 +83,46 @@ internal static class SecondWriterFinder
         return [.. replicas, .. services, .. FindAcrossStacks(stack, writers)];
     }
 
-    private static IEnumerable<WriterPair> FindAcrossStacks(DeclaredStack stack, List<Writer> writers) =>
-        writers.Count == 0 || stack.IsStopped
-            ? []
-            : Join(writers, stack.ReadOthers().Where(other => !other.IsStopped).SelectMany(GetWriters));
+    private static IEnumerable<WriterPair> FindAcrossStacks(DeclaredStack stack, List<Writer> writers)
+    {
+        if (writers.Count == 0 || stack.IsStopped)
+            return [];
+        var running = stack.ReadOthers().Where(other => !other.IsStopped);
+        return Join(writers, running.SelectMany(GetWriters));
+    }
 
     private static IEnumerable<WriterPair> Join(List<Writer> writers, IEnumerable<Writer> others)
     {
         var byFolder = others.ToLookup(other => other.Mount.Subpath);
-        return from one in writers
-            from other in byFolder[one.Mount.Subpath]
-            where one.SharesFilesWith(other)
-            select new WriterPair(one, other);
+        foreach (var one in writers)
+        {
+            foreach (var other in byFolder[one.Mount.Subpath].Where(one.SharesFilesWith))
+                yield return new WriterPair(one, other);
+        }
     }
 
-    private static List<Writer> GetWriters(DeclaredStack stack) =>
-        [
-            .. from service in stack.Services
-            where DeclaredStack.GetMaxReplicas(service) > 0
-            from writer in GetWriters(stack, service)
-            where
-                writer.IsServer
-                || !(service.FileSpec.Mode.IsJob || stack.State.FindStack(stack.Name)?.Origin == StackOrigin.Task)
-            select writer,
-        ];
+    private static List<Writer> GetWriters(DeclaredStack stack)
+    {
+        var isSingleTask = stack.State.FindStack(stack.Name)?.Origin == StackOrigin.Task;
+        var writers = new List<Writer>();
+        foreach (var service in stack.Services.Where(service => DeclaredStack.GetMaxReplicas(service) > 0))
+        {
+            var keepsRunning = !service.FileSpec.Mode.IsJob && !isSingleTask;
+            writers.AddRange(GetWriters(stack, service).Where(writer => keepsRunning || writer.IsServer));
+        }
 
-    private static IEnumerable<Writer> GetWriters(DeclaredStack stack, Service service) =>
-        from mount in DeclaredStack.GetVolumeMounts(service).Concat(service.Spec.Container.Mounts.Where(IsFixedFolder))
-        where !mount.ReadOnly
-        select new Writer(stack, service, mount, DatabaseImage.Find(service.Spec.Container, mount.Target));
+        return writers;
+    }
+
+    private static IEnumerable<Writer> GetWriters(DeclaredStack stack, Service service)
+    {
+        var container = service.Spec.Container;
+        return DeclaredStack
+            .GetVolumeMounts(service)
+            .Concat(container.Mounts.Where(IsFixedFolder))
+            .Where(mount => !mount.ReadOnly)
+            .Select(mount => new Writer(stack, service, mount, DatabaseImage.Find(container, mount.Target)));
+    }
 
     private static bool IsFixedFolder(Mount mount) =>
         mount is { Type: MountType.Bind, Source: { } path } && !path.Contains("{{", StringComparison.Ordinal);
@@ -123,6 +146,8 @@ internal static class SecondWriterFinder
 
         public bool IsVolume => Mount.Type == MountType.Volume;
 
+        public bool IsLocalVolume => IsVolume && Stack.GetVolumeSpec(Source).IsLocal;
+
         public bool IsServer => Database?.IsServer(Container) is true;
 
         public IEnumerable<string> Program =>
@@ -131,12 +156,15 @@ internal static class SecondWriterFinder
         private ContainerSpec Container => Service.Spec.Container;
 
         /// <summary>The folder of the node behind a bind mount, or behind a volume with the option <c>bind</c>.</summary>
-        private string? HostFolder =>
-            (
-                !IsVolume ? Source
-                : Stack.GetVolumeSpec(Source).IsLocal ? Device
-                : null
-            )?.TrimEnd('/');
+        private string? HostFolder
+        {
+            get
+            {
+                if (!IsVolume)
+                    return Source.TrimEnd('/');
+                return IsLocalVolume ? Device?.TrimEnd('/') : null;
+            }
+        }
 
         private string? Device =>
             IsVolume && Stack.GetVolumeSpec(Source) is { IsPersistent: true } volume
@@ -152,26 +180,26 @@ internal static class SecondWriterFinder
 
         public bool SharesFilesWith(Writer other)
         {
-            if (
-                IsVolume
-                && (
-                    VolumeNameTemplate.Matches(Source, other.Source) || VolumeNameTemplate.Matches(other.Source, Source)
-                )
-            )
+            if (IsVolume && HasSameName(other))
                 return true;
-            return HostFolder is { } folder
-                ? folder == other.HostFolder && MayShareNodeWith(other)
-                : Device is { } export && (export, Server) == (other.Device, other.Server);
+            if (HostFolder is { } folder)
+                return folder == other.HostFolder && MayShareNodeWith(other);
+            return Device is { } export && export == other.Device && Server == other.Server;
         }
+
+        private bool HasSameName(Writer other) =>
+            VolumeNameTemplate.Matches(Source, other.Source) || VolumeNameTemplate.Matches(other.Source, Source);
 
         // The members of a store often have the same path, each on its own node.
         private bool MayShareNodeWith(Writer other)
         {
-            var (own, others) = (Service.FileSpec.Placement, other.Service.FileSpec.Placement);
-            return own.Constraints.SequenceEqual(others.Constraints)
-                || Stack
-                    .State.Nodes.Where(new LoadIndependentNodeRequirements(own).MeetsConstraints)
-                    .Any(new LoadIndependentNodeRequirements(others).MeetsConstraints);
+            var own = Service.FileSpec.Placement;
+            var others = other.Service.FileSpec.Placement;
+            if (own.Constraints.SequenceEqual(others.Constraints))
+                return true;
+            return Stack
+                .State.Nodes.Where(new LoadIndependentNodeRequirements(own).MeetsConstraints)
+                .Any(new LoadIndependentNodeRequirements(others).MeetsConstraints);
         }
     }
 
@@ -196,7 +224,8 @@ internal static class SecondWriterFinder
 
         public string Describe(string consequence)
         {
-            var (name, storage) = (One.Service.FullName, $"{(One.IsVolume ? "volume" : "folder")} {One.Source}");
+            var name = One.Service.FullName;
+            var storage = One.IsVolume ? $"volume {One.Source}" : $"folder {One.Source}";
             if (name != Other.Service.FullName)
                 return $"{name} and {Other.Service.FullName} both write to {storage}. {consequence} Give each its own volume, or mount it with :ro in one of them.";
 

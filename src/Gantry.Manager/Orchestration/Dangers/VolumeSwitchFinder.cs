@@ -17,24 +17,49 @@ internal static class VolumeSwitchFinder
             .Where(service => !service.FileSpec.Mode.IsJob);
 
     // A service that was removed, alone or with its stack, has left its unnamed volumes.
-    private static IEnumerable<VolumeSwitch> FindInAdded(DeclaredStack before, DeclaredStack after) =>
-        from service in GetAdded(before, after)
-        from mount in service.FileSpec.Container.Mounts
-        where mount is { Type: MountType.Volume, Source: not null } && after.WouldCreate(mount.Source)
-        let source = AnonymousVolume.GetNameTemplate(service.FullName, mount.Target)
-        let volumes = after.FindExisting(source)
-        where volumes.Count > 0
-        select new VolumeSwitch(service.FullName, mount.Target, source, volumes, mount) { StartsEmpty = true };
+    private static IEnumerable<VolumeSwitch> FindInAdded(DeclaredStack before, DeclaredStack after)
+    {
+        foreach (var service in GetAdded(before, after))
+        {
+            foreach (var mount in service.FileSpec.Container.Mounts)
+            {
+                if (mount is not { Type: MountType.Volume, Source: { } name } || !after.WouldCreate(name))
+                    continue;
+                var unnamed = AnonymousVolume.GetNameTemplate(service.FullName, mount.Target);
+                var volumes = after.FindExisting(unnamed);
+                if (volumes.Count > 0)
+                    yield return new VolumeSwitch(service.FullName, mount.Target, unnamed, volumes, mount)
+                    {
+                        StartsEmpty = true,
+                    };
+            }
+        }
+    }
 
-    private static IEnumerable<VolumeSwitch> FindInDeployed(DeclaredStack before, DeclaredStack after) =>
-        from service in before.Services
-        from mount in DeclaredStack.GetVolumeMounts(service).Where(mount => !mount.ReadOnly)
-        where !service.FileSpec.Mode.IsJob || (after.Find(service.Name) is not null && IsOnlyForJobs(before, mount))
-        let next = after.Find(service.Name) ?? FindRenamed(GetAdded(before, after), service, mount)
-        where next is not null
-        let change = FindSwitch(after, service, mount, next with { ImageVolumePaths = service.ImageVolumePaths })
-        where change is not null
-        select change;
+    private static IEnumerable<VolumeSwitch> FindInDeployed(DeclaredStack before, DeclaredStack after)
+    {
+        foreach (var service in before.Services)
+        {
+            foreach (var mount in DeclaredStack.GetVolumeMounts(service).Where(mount => !mount.ReadOnly))
+            {
+                var next = FindSuccessor(before, after, service, mount);
+                if (next is null)
+                    continue;
+                next = next with { ImageVolumePaths = service.ImageVolumePaths };
+                if (FindSwitch(after, service, mount, next) is { } change)
+                    yield return change;
+            }
+        }
+    }
+
+    /// <returns>The service that should have the data of the mount after the change; null if there is none.</returns>
+    private static Service? FindSuccessor(DeclaredStack before, DeclaredStack after, Service service, Mount mount)
+    {
+        var same = after.Find(service.Name);
+        if (service.FileSpec.Mode.IsJob)
+            return IsOnlyForJobs(before, mount) ? same : null;
+        return same ?? FindRenamed(GetAdded(before, after), service, mount);
+    }
 
     // Otherwise the data belongs to the service that keeps running.
     private static bool IsOnlyForJobs(DeclaredStack stack, Mount mount) =>
@@ -46,38 +71,44 @@ internal static class VolumeSwitchFinder
     // Compose files have no way to say that a service was renamed.
     private static Service? FindRenamed(IEnumerable<Service> added, Service removed, Mount mount) =>
         added
-            .Where(service =>
-                DatabaseImage.GetName(service.Container) == DatabaseImage.GetName(removed.Container)
-                || (
-                    DatabaseImage.Find(service.Container, mount.Target) is not null
-                    && AnonymousVolume.FindMount(service.Container, mount.Target.TrimEnd('/')) is not null
-                )
-            )
-            .MaxBy(service =>
-                service
-                    .Container.GetVolumeNames()
-                    .Any(name =>
-                        removed.GetVolumes(removed.Container).Any(old => VolumeNameTemplate.Matches(old, name))
-                    )
-            );
+            .Where(service => MayBeRenamed(service, removed, mount))
+            .MaxBy(service => MountsVolumeOf(service, removed));
+
+    private static bool MayBeRenamed(Service added, Service removed, Mount mount)
+    {
+        if (DatabaseImage.GetName(added.Container) == DatabaseImage.GetName(removed.Container))
+            return true;
+        var isDatabase = DatabaseImage.Find(added.Container, mount.Target) is not null;
+        return isDatabase && AnonymousVolume.FindMount(added.Container, mount.Target.TrimEnd('/')) is not null;
+    }
+
+    private static bool MountsVolumeOf(Service added, Service removed)
+    {
+        var earlier = removed.GetVolumes(removed.Container).ToList();
+        return added
+            .Container.GetVolumeNames()
+            .Any(name => earlier.Exists(old => VolumeNameTemplate.Matches(old, name)));
+    }
 
     private static VolumeSwitch? FindSwitch(DeclaredStack after, Service service, Mount mount, Service next)
     {
-        var (source, path) = (mount.Source!, mount.Target.TrimEnd('/'));
+        var source = mount.Source!;
+        var path = mount.Target.TrimEnd('/');
         var replacement = FindReplacement(after, next, path);
-        if (replacement is { Type: MountType.Tmpfs } || (replacement is { Source: { } name } && Overlaps(name, source)))
+        if (replacement is { Type: MountType.Tmpfs })
             return null;
-        if (after.FindExisting(source) is not { Count: > 0 } volumes)
+        if (replacement is { Source: { } name } && Overlaps(name, source))
             return null;
-        var newPath = DeclaredStack
-            .GetVolumeMounts(next)
-            .FirstOrDefault(other => Overlaps(other.Source!, source))
-            ?.Target;
+        var volumes = after.FindExisting(source);
+        if (volumes.Count == 0)
+            return null;
+
+        var moved = DeclaredStack.GetVolumeMounts(next).FirstOrDefault(other => Overlaps(other.Source!, source));
         return new VolumeSwitch(next.FullName, path, source, volumes, replacement)
         {
-            NewPath = newPath,
+            NewPath = moved?.Target,
             StartsEmpty =
-                newPath is null && IsEmpty(after, replacement) && !IsDeliberate(after, service, mount, replacement),
+                moved is null && IsEmpty(after, replacement) && !IsDeliberate(after, service, mount, replacement),
         };
     }
 

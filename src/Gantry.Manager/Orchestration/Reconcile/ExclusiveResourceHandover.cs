@@ -67,19 +67,24 @@ internal static class ExclusiveResourceHandover
     /// <summary>
     /// Whether a task with these containers holds a resource that the newest file gives to another service or network.
     /// </summary>
-    public static bool IsHeldBy(Snapshot state, Service service, ContainerSpec held) =>
-        ClaimsAny(state, held)
-        && state
+    public static bool IsHeldBy(Snapshot state, Service service, ContainerSpec held)
+    {
+        if (!ClaimsAny(state, held))
+            return false;
+        return state
             .GetServices(service.Stack)
-            .Any(other =>
-                !other.IsRemoved
-                && (
-                    other.Id == service.Id
-                        ? FindSharedSubnet(state, held, other.Container) is not null
-                        : FindConflict(state, held, other.Container) is not null
-                            && FindConflict(state, service.Container, other.Container) is null
-                )
-            );
+            .Any(other => !other.IsRemoved && TakesOver(state, other, service, held));
+    }
+
+    private static bool TakesOver(Snapshot state, Service next, Service holder, ContainerSpec held)
+    {
+        if (next.Id == holder.Id)
+            return FindSharedSubnet(state, held, next.Container) is not null;
+        if (FindConflict(state, held, next.Container) is null)
+            return false;
+        var isStillWanted = FindConflict(state, holder.Container, next.Container) is not null;
+        return !isStillWanted;
+    }
 
     /// <summary>
     /// Describes the resources that a change transfers from a service's running tasks to another service or network.
@@ -87,40 +92,39 @@ internal static class ExclusiveResourceHandover
     /// <returns>Descriptions of the handovers, for example <c>port 8080/tcp moves from a to b</c>.</returns>
     public static IEnumerable<string> DescribeHandovers(Snapshot before, Service old, Snapshot after)
     {
-        var running = before.GetTasks(old.Id).Where(t => t is { HoldsResources: true, IsLost: false }).ToList();
+        var running = before.GetTasks(old.Id).Where(IsHolding).ToList();
         if (running.Count == 0)
             return [];
         var retained = after.Find(old.Id) is { IsRemoved: false } next ? GetHeldResources(next.Container, []) : [];
         var moving = GetHeldResources(old.Container, running).Except(retained).ToList();
         var owners = after.GetServices(old.Stack).Where(s => !s.IsRemoved).ToList();
-        var moves =
-            from owner in owners
-            where owner.Id != old.Id
-            from resource in moving.Intersect(GetHeldResources(owner.Container, []))
-            select $"{resource} moves from {old.Name} to {owner.Name}";
-        var renamed =
-            from attachment in old.Container.Networks
-            let subnet = GetSubnet(before, attachment)
-            where subnet is not null
-            from other in owners.SelectMany(o => o.Container.Networks)
-            where
-                other.Network != attachment.Network
-                && GetSubnet(after, other) is { } taken
-                && taken.Overlaps(subnet.Value)
-            select $"subnet {subnet} moves from network {attachment.Network} to {other.Network}";
-        return moves.Concat(renamed).Distinct();
+        var handovers = new List<string>();
+        foreach (var owner in owners.Where(owner => owner.Id != old.Id))
+        {
+            var taken = moving.Intersect(GetHeldResources(owner.Container, []));
+            handovers.AddRange(taken.Select(resource => $"{resource} moves from {old.Name} to {owner.Name}"));
+        }
+
+        var wanted = owners.SelectMany(owner => owner.Container.Networks).ToList();
+        foreach (var attachment in old.Container.Networks)
+        {
+            if (GetSubnet(before, attachment) is not { } subnet)
+                continue;
+            foreach (var other in wanted.Where(other => TakesSubnet(after, other, attachment, subnet)))
+                handovers.Add($"subnet {subnet} moves from network {attachment.Network} to {other.Network}");
+        }
+
+        return handovers.Distinct();
     }
 
     /// <param name="tasks">Their engines may have given them addresses that no file had fixed.</param>
-    private static IEnumerable<string> GetHeldResources(ContainerSpec container, IEnumerable<ServiceTask> tasks) =>
-        GetPorts(container)
-            .Concat(
-                container
-                    .GetFixedAddresses()
-                    .Select(a => a.Address)
-                    .Concat(tasks.SelectMany(t => t.Observed.Addresses).Select(a => a.Address))
-                    .Select(a => $"address {a}")
-            );
+    private static IEnumerable<string> GetHeldResources(ContainerSpec container, IEnumerable<ServiceTask> tasks)
+    {
+        var fixedAddresses = container.GetFixedAddresses().Select(a => a.Address);
+        var givenAddresses = tasks.SelectMany(t => t.Observed.Addresses).Select(a => a.Address);
+        var addresses = fixedAddresses.Concat(givenAddresses).Select(address => $"address {address}");
+        return GetPorts(container).Concat(addresses);
+    }
 
     /// <summary>Whether two containers of this spec cannot run beside each other on one node.</summary>
     public static bool HasAny(ContainerSpec container) =>
@@ -144,17 +148,22 @@ internal static class ExclusiveResourceHandover
             ?? FindSharedSubnet(state, held, desired);
     }
 
-    private static string? FindSharedSubnet(Snapshot state, ContainerSpec held, ContainerSpec desired) =>
-        (
-            from old in held.Networks
-            let subnet = GetSubnet(state, old)
-            where subnet is not null
-            where
-                desired.Networks.Any(n =>
-                    n.Network != old.Network && GetSubnet(state, n) is { } other && other.Overlaps(subnet.Value)
-                )
-            select $"subnet {subnet}"
-        ).FirstOrDefault();
+    private static string? FindSharedSubnet(Snapshot state, ContainerSpec held, ContainerSpec desired)
+    {
+        foreach (var old in held.Networks)
+        {
+            if (
+                GetSubnet(state, old) is { } subnet
+                && desired.Networks.Any(next => TakesSubnet(state, next, old, subnet))
+            )
+                return $"subnet {subnet}";
+        }
+
+        return null;
+    }
+
+    private static bool TakesSubnet(Snapshot state, NetworkAttachment next, NetworkAttachment old, IPNetwork subnet) =>
+        next.Network != old.Network && GetSubnet(state, next) is { } wanted && wanted.Overlaps(subnet);
 
     // The engine chooses a free number for a port without one.
     private static IEnumerable<string> GetPorts(ContainerSpec container) =>
