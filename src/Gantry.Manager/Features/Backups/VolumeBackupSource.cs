@@ -61,33 +61,25 @@ internal sealed record VolumeBackupSource(string Volume, string Folder, ServiceT
             .Where(t => t.IsInService && t.Revision == service.Revision && state.Find(t.NodeId!.Value) is not null)
             .ToList();
         var templates = MountCoverage.GetSaved(service, policy);
-        var slots = state
-            .GetSlots(service)
-            .Select(slot =>
-                (
-                    slot.Number,
-                    slot.Node,
-                    Task: ready.Find(t => t.Slot == slot.Number && (slot.Node is null || t.NodeId == slot.Node))
-                )
-            )
-            .ToList();
-        var volumes =
-            from slot in slots
-            from template in templates
-            let name = VolumeNameTemplate.Expand(template, slot.Number, slot.Node)
-            select new VolumeBackupSource(name, GetFolder(state, name, slot.Task), slot.Task) { Slot = slot.Number };
-        var dumps =
-            from slot in policy.Dump is null ? [] : slots
-            let name = $"{service.FullName}.{slot.Node?.ToString() ?? $"{slot.Number}"}.dump"
-            select new VolumeBackupSource(name, name, slot.Task) { IsDump = true, Slot = slot.Number };
-        return
-        [
-            .. volumes
-                .Concat(dumps)
-                .Concat(FindCopiesWithoutTask(state, service, templates, ready))
-                .OrderBy(source => source.Node is null)
-                .DistinctBy(source => source.Folder),
-        ];
+        var volumes = new List<VolumeBackupSource>();
+        var dumps = new List<VolumeBackupSource>();
+        foreach (var (slot, node) in state.GetSlots(service))
+        {
+            var task = ready.Find(t => t.Slot == slot && (node is null || t.NodeId == node));
+            foreach (var template in templates)
+            {
+                var name = VolumeNameTemplate.Expand(template, slot, node);
+                volumes.Add(new VolumeBackupSource(name, GetFolder(state, name, task), task) { Slot = slot });
+            }
+
+            if (policy.Dump is null)
+                continue;
+            var dump = node is null ? $"{service.FullName}.{slot}.dump" : $"{service.FullName}.{node}.dump";
+            dumps.Add(new VolumeBackupSource(dump, dump, task) { IsDump = true, Slot = slot });
+        }
+
+        var all = volumes.Concat(dumps).Concat(FindCopiesWithoutTask(state, service, templates, ready));
+        return [.. all.OrderBy(source => source.Node is null).DistinctBy(source => source.Folder)];
     }
 
     // A global service has no slot on a node that is drained or down, but its data is still there.
@@ -96,34 +88,62 @@ internal sealed record VolumeBackupSource(string Volume, string Folder, ServiceT
         Service service,
         IReadOnlyList<string> templates,
         List<ServiceTask> ready
-    ) =>
-        from node in service.Spec.Mode.IsGlobal ? state.Nodes : []
-        where !ready.Exists(task => task.NodeId == node.Id)
-        from template in templates
-        let name = VolumeNameTemplate.Expand(template, 0, node.Id)
-        where state.FindVolume(name)?.FindHome(node.Id) is not null
-        select new VolumeBackupSource(name, $"{name}/{node.Name}", Task: null);
-
-    private static IEnumerable<VolumeBackupSource> FindAtHomes(
-        Snapshot state,
-        Service service,
-        VolumeBackupPolicy policy
-    ) =>
-        from slot in service.Spec.Mode.IsGlobal
-            ? state.Nodes.Select(node => (Number: 0, Node: (NodeId?)node.Id))
-            : state.GetSlots(service).Union(state.GetSlots(service with { Overrides = ServiceOverrides.None }))
-        from template in MountCoverage.GetSaved(service, policy)
-        let volume = state.FindVolume(VolumeNameTemplate.Expand(template, slot.Number, slot.Node))
-        where volume is { Spec.IsPersistent: true }
-        from node in state.IsLocal(volume)
-            ? volume.Homes.Select(home => home.Node)
-            : volume.Nodes.OrderByDescending(id => CanRead(state, service, volume, id)).Take(1)
-        let folder = volume.Homes.Count > 1 ? $"{volume.Name}/{state.GetNodeName(node)}" : volume.Name
-        select new VolumeBackupSource(volume.Name, folder, Task: null)
+    )
+    {
+        if (!service.Spec.Mode.IsGlobal)
+            yield break;
+        foreach (var node in state.Nodes.Where(node => !ready.Exists(task => task.NodeId == node.Id)))
         {
-            Slot = slot.Number,
-            Node = CanRead(state, service, volume, node) ? node : null,
-        };
+            foreach (var template in templates)
+            {
+                var name = VolumeNameTemplate.Expand(template, slot: 0, node.Id);
+                if (state.FindVolume(name)?.FindHome(node.Id) is not null)
+                    yield return new VolumeBackupSource(name, $"{name}/{node.Name}", Task: null);
+            }
+        }
+    }
+
+    private static List<VolumeBackupSource> FindAtHomes(Snapshot state, Service service, VolumeBackupPolicy policy)
+    {
+        var sources = new List<VolumeBackupSource>();
+        foreach (var (slot, node) in GetSlotsWithData(state, service))
+        {
+            foreach (var template in MountCoverage.GetSaved(service, policy))
+            {
+                var volume = state.FindVolume(VolumeNameTemplate.Expand(template, slot, node));
+                if (volume is { Spec.IsPersistent: true })
+                    sources.AddRange(FindCopies(state, service, volume, slot));
+            }
+        }
+
+        return sources;
+    }
+
+    /// <summary>Also returns the slots that the service has only by its file, and those of nodes without a task.</summary>
+    private static IEnumerable<(int Number, NodeId? Node)> GetSlotsWithData(Snapshot state, Service service)
+    {
+        if (service.Spec.Mode.IsGlobal)
+            return state.Nodes.Select(node => (0, (NodeId?)node.Id));
+        var unscaled = service with { Overrides = ServiceOverrides.None };
+        return state.GetSlots(service).Union(state.GetSlots(unscaled));
+    }
+
+    private static IEnumerable<VolumeBackupSource> FindCopies(Snapshot state, Service service, Volume volume, int slot)
+    {
+        // All nodes see the same files in a shared volume.
+        var nodes = state.IsLocal(volume)
+            ? volume.Homes.Select(home => home.Node)
+            : volume.Nodes.OrderByDescending(id => CanRead(state, service, volume, id)).Take(1);
+        foreach (var node in nodes)
+        {
+            var folder = volume.Homes.Count > 1 ? $"{volume.Name}/{state.GetNodeName(node)}" : volume.Name;
+            yield return new VolumeBackupSource(volume.Name, folder, Task: null)
+            {
+                Slot = slot,
+                Node = CanRead(state, service, volume, node) ? node : null,
+            };
+        }
+    }
 
     private static bool CanRead(Snapshot state, Service service, Volume volume, NodeId id)
     {

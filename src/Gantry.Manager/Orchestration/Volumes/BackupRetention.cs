@@ -23,6 +23,8 @@ internal static class BackupRetention
     /// <summary>Below this, a fall in size counts only if nothing is left. Lock and PID files vary a lot.</summary>
     private const long MinShrinkBytes = 4096;
 
+    private const int MaxNamed = 10;
+
     private static readonly TimeSpan ChangeDelay = TimeSpan.FromDays(7);
 
     /// <param name="added">Its <see cref="VolumeBackup.Term"/> applies.</param>
@@ -55,11 +57,14 @@ internal static class BackupRetention
     }
 
     /// <summary>Whether an operator has deployed the service's present retention by hand.</summary>
-    public static bool IsApproved(Snapshot state, Service service) =>
-        state.GetRevisions(service.Stack).LastOrDefault() is { IsRetentionApproved: true, RollbackTo: null } revision
-        && revision.Services.Any(spec =>
-            spec.Name == service.Name && GetTerm(spec, now: default) == GetTerm(service.FileSpec, now: default)
-        );
+    public static bool IsApproved(Snapshot state, Service service)
+    {
+        var newest = state.GetRevisions(service.Stack).LastOrDefault();
+        if (newest is not { IsRetentionApproved: true, RollbackTo: null })
+            return false;
+        var term = GetTerm(service.FileSpec, now: default);
+        return newest.Services.Any(spec => spec.Name == service.Name && GetTerm(spec, now: default) == term);
+    }
 
     /// <returns>The last backup of the same data before this one, in its repository; null if there is none.</returns>
     public static VolumeBackup? FindPrevious(IEnumerable<VolumeBackup> backups, VolumeBackup added) =>
@@ -76,13 +81,19 @@ internal static class BackupRetention
             .MaxBy(other => other.CreatedAt);
 
     /// <returns>A sentence about a volume or dump that has lost more than half of its size; null if none has.</returns>
-    public static string? DescribeShrink(VolumeBackup previous, VolumeBackup next) =>
-        (
-            from before in previous.Snapshots
-            join after in next.Snapshots on before.Volume equals after.Volume
-            where after.Bytes * 2 < before.Bytes && (after.Bytes == 0 || before.Bytes >= MinShrinkBytes)
-            select $"{before.Volume} has shrunk from {ByteSizeFormatter.Format(before.Bytes)} in backup {previous.Id} to {ByteSizeFormatter.Format(after.Bytes)}."
-        ).FirstOrDefault();
+    public static string? DescribeShrink(VolumeBackup previous, VolumeBackup next)
+    {
+        foreach (var before in previous.Snapshots)
+        {
+            var after = next.Snapshots.FirstOrDefault(after =>
+                after.Volume == before.Volume && HasShrunk(before, after)
+            );
+            if (after is not null)
+                return $"{before.Volume} has shrunk from {ByteSizeFormatter.Format(before.Bytes)} in backup {previous.Id} to {ByteSizeFormatter.Format(after.Bytes)}.";
+        }
+
+        return null;
+    }
 
     /// <summary>Names the backups that a deploy will delete by shortening their retention.</summary>
     public static IEnumerable<string> FindWarnings(Snapshot state, StackSpec stack, bool isApproved, DateTimeOffset now)
@@ -101,10 +112,21 @@ internal static class BackupRetention
                 GetTerm(spec, now),
                 wasApproved
             );
-            if (lost is not [])
-                yield return $"The retention of {name} deletes these backups {(isApproved ? "with" : "a week after")} its next one: {string.Join(", ", lost.Take(10).Select(backup => backup.Id))}{(lost.Count > 10 ? $" and {lost.Count - 10} more" : "")}. The oldest is from {lost[0].CreatedAt:u}. To keep one: gantry backup pin ID";
+            if (lost.Count > 0)
+                yield return DescribeLoss(name, lost, isApproved);
         }
     }
+
+    private static string DescribeLoss(string service, List<VolumeBackup> oldestFirst, bool isApproved)
+    {
+        var when = isApproved ? "with" : "a week after";
+        var ids = string.Join(", ", oldestFirst.Take(MaxNamed).Select(backup => backup.Id));
+        var rest = oldestFirst.Count > MaxNamed ? $" and {oldestFirst.Count - MaxNamed} more" : "";
+        return $"The retention of {service} deletes these backups {when} its next one: {ids}{rest}. The oldest is from {oldestFirst[0].CreatedAt:u}. To keep one: gantry backup pin ID";
+    }
+
+    private static bool HasShrunk(BackupSnapshot before, BackupSnapshot after) =>
+        after.Bytes * 2 < before.Bytes && (after.Bytes == 0 || before.Bytes >= MinShrinkBytes);
 
     private static List<VolumeBackup> SelectKept(List<VolumeBackup> newestFirst, RetentionTerm term)
     {
@@ -126,24 +148,24 @@ internal static class BackupRetention
         List<VolumeBackup> newestFirst,
         RetentionTerm term,
         bool wasApproved
-    ) =>
-        [
-            .. from last in newestFirst.DistinctBy(backup => (backup.CopyName, backup.Snapshots[0].Volume))
-            where !last.Snapshots.Any(snapshot => state.IsOtherLineage(last, snapshot))
-            let next = last with
-            {
-                Id = "",
-                CreatedAt = term.Since,
-                IsPinned = false,
-                Drill = null,
-            }
-            let expired = FindExpired(newestFirst, next with { Term = term }, isApproved: true, state.Settings.Restore)
+    )
+    {
+        var lost = new List<VolumeBackup>();
+        foreach (var last in newestFirst.DistinctBy(backup => (backup.CopyName, backup.Snapshots[0].Volume)))
+        {
+            if (last.Snapshots.Any(snapshot => state.IsOtherLineage(last, snapshot)))
+                continue;
+            var next = last with { Id = "", CreatedAt = term.Since, IsPinned = false, Drill = null };
+            var expired = FindExpired(newestFirst, next with { Term = term }, isApproved: true, state.Settings.Restore);
+
             // A full series loses backups at every run.
-            where expired.Except(FindExpired(newestFirst, next, wasApproved, state.Settings.Restore)).Any()
-            from backup in expired
-            orderby backup.CreatedAt
-            select backup,
-        ];
+            var expiredAnyway = FindExpired(newestFirst, next, wasApproved, state.Settings.Restore);
+            if (expired.Except(expiredAnyway).Any())
+                lost.AddRange(expired);
+        }
+
+        return [.. lost.OrderBy(backup => backup.CreatedAt)];
+    }
 
     private static RetentionTerm GetTerm(ServiceSpec spec, DateTimeOffset now) =>
         RetentionTerm.Continue(previous: null, spec.Backup ?? VolumeBackupPolicy.Default, now);

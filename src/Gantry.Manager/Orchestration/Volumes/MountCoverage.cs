@@ -19,27 +19,39 @@ internal static class MountCoverage
         policy.Volumes ?? (policy.Dump is null ? [.. service.GetVolumes(service.Spec.Container)] : []);
 
     /// <summary>Returns the volumes whose files the services' own policies save on a schedule.</summary>
-    public static HashSet<string> GetScheduled(IEnumerable<Service> services) =>
-        [
-            .. from service in services.Where(HasSchedule)
-            from volume in GetSaved(service, service.FileSpec.Backup!)
+    public static HashSet<string> GetScheduled(IEnumerable<Service> services)
+    {
+        var scheduled = new HashSet<string>();
+        foreach (var service in services.Where(HasSchedule))
+        {
+            var policy = service.FileSpec.Backup!;
+            var saved = GetSaved(service, policy);
+
             // Only a writer knows that its files need no pause.
-            where service.FileSpec.Backup!.NeedsPause() || GetWritten(service).Contains(volume)
-            select volume,
-        ];
+            scheduled.UnionWith(policy.NeedsPause() ? saved : saved.Intersect(GetWritten(service)));
+        }
+
+        return scheduled;
+    }
 
     /// <summary>Returns each writable host folder, with its service.</summary>
-    public static IEnumerable<string> ListHostFolders(Snapshot state) =>
-        from service in state.Services
-        where service is { IsRemoved: false, OneOffOf: null }
-        from path in HostPaths.GetWritable(service.FileSpec.Container)
-        select $"{path} of {service.FullName}";
+    public static IEnumerable<string> ListHostFolders(Snapshot state)
+    {
+        foreach (var service in state.Services.Where(service => service is { IsRemoved: false, OneOffOf: null }))
+        {
+            foreach (var path in HostPaths.GetWritable(service.FileSpec.Container))
+                yield return $"{path} of {service.FullName}";
+        }
+    }
 
     /// <returns>Null if the service writes to no host folder.</returns>
-    public static string? DescribeHostFolders(Service service) =>
-        HostPaths.GetWritable(service.FileSpec.Container).ToList() is [_, ..] paths
-            ? $"{service.FullName} writes to {string.Join(", ", paths)} on its node. Host folders are not saved by backups or standby copies: keep that data in a volume."
-            : null;
+    public static string? DescribeHostFolders(Service service)
+    {
+        var paths = HostPaths.GetWritable(service.FileSpec.Container).ToList();
+        if (paths.Count == 0)
+            return null;
+        return $"{service.FullName} writes to {string.Join(", ", paths)} on its node. Host folders are not saved by backups or standby copies: keep that data in a volume.";
+    }
 
     /// <summary>Names what is left out of the services that seem to be protected.</summary>
     public static IEnumerable<string> FindWarnings(Snapshot state, StackSpec stack)
@@ -54,20 +66,31 @@ internal static class MountCoverage
     }
 
     /// <summary>Returns a problem for each standby policy that would copy nothing.</summary>
-    public static IEnumerable<string> ValidateStandbys(Snapshot state, StackSpec stack) =>
-        from spec in stack.Services
-        where spec.Standby is not null
-        let remote = stack.Volumes.Where(volume => !volume.IsLocal).Select(volume => volume.Name)
-        where !ToService(state, stack.Name, spec).GetVolumes(spec.Container).Except(remote).Any()
-        select $"Service '{spec.Name}' has x-gantry.standby, but no local volume to copy. Host folders are not copied. List a volume for its data in `volumes`, also if its image declares one.";
+    public static IEnumerable<string> ValidateStandbys(Snapshot state, StackSpec stack)
+    {
+        var remote = stack.Volumes.Where(volume => !volume.IsLocal).Select(volume => volume.Name);
+        foreach (var spec in stack.Services.Where(spec => spec.Standby is not null))
+        {
+            var local = ToService(state, stack.Name, spec).GetVolumes(spec.Container).Except(remote);
+            if (!local.Any())
+                yield return $"Service '{spec.Name}' has x-gantry.standby, but no local volume to copy. Host folders are not copied. List a volume for its data in `volumes`, also if its image declares one.";
+        }
+    }
 
-    // A dump is taken to stand for the only volume of its service.
-    private static IEnumerable<string> DescribeOmittedVolumes(List<Service> services) =>
-        from service in services.Where(HasSchedule)
-        where service.FileSpec.Backup!.Dump is null || GetWritten(service).Skip(1).Any()
-        let omitted = GetWritten(service).Except(GetScheduled(services)).ToList()
-        where omitted.Count > 0
-        select $"The backups of {service.FullName} do not have the files of {string.Join(", ", omitted)}. List them in x-gantry.backup.volumes, or run: gantry backup configure --volumes @daily";
+    private static IEnumerable<string> DescribeOmittedVolumes(List<Service> services)
+    {
+        var scheduled = GetScheduled(services);
+        foreach (var service in services.Where(HasSchedule))
+        {
+            // A dump is taken to stand for the only volume of its service.
+            var written = GetWritten(service).ToList();
+            if (service.FileSpec.Backup!.Dump is not null && written.Count <= 1)
+                continue;
+            var omitted = written.Except(scheduled).ToList();
+            if (omitted.Count > 0)
+                yield return $"The backups of {service.FullName} do not have the files of {string.Join(", ", omitted)}. List them in x-gantry.backup.volumes, or run: gantry backup configure --volumes @daily";
+        }
+    }
 
     private static bool HasSchedule(Service service) => service.FileSpec.Backup is { Schedule: not BackupSettings.Off };
 

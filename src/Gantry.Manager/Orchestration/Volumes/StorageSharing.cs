@@ -27,42 +27,41 @@ internal static class StorageSharing
     {
         if (GetWritableVolumes(spec).FirstOrDefault() is not { } volume)
             return null;
-        return spec.Mode.IsGlobal || (spec.Replicas > 1 && spec.Placement.MaxReplicasPerNode == 1)
-                ? $"each replica has the writable volume {volume} of its node"
-            : spec.Replicas <= 1 ? $"its only task mounts the writable volume {volume}"
-            : null;
+        var isOnePerNode = spec.Mode.IsGlobal || (spec.Replicas > 1 && spec.Placement.MaxReplicasPerNode == 1);
+        if (isOnePerNode)
+            return $"each replica has the writable volume {volume} of its node";
+        return spec.Replicas <= 1 ? $"its only task mounts the writable volume {volume}" : null;
     }
 
     // Two servers in separate containers do not see each other's process, so PostgreSQL takes the lock file for a stale one.
-    private static string? FindDatabaseReason(ContainerSpec container) =>
-        container.Mounts.FirstOrDefault(mount =>
-            mount is { Type: MountType.Bind, ReadOnly: false } && DatabaseImage.MayBeIn(container, mount)
-        )
-            is { } folder
-            ? $"it keeps a database in the folder {folder.Source}"
-            : null;
+    private static string? FindDatabaseReason(ContainerSpec container)
+    {
+        var folder = container.Mounts.FirstOrDefault(mount =>
+            IsWritableBind(mount) && DatabaseImage.MayBeIn(container, mount)
+        );
+        return folder is null ? null : $"it keeps a database in the folder {folder.Source}";
+    }
 
     /// <summary>Whether workers must keep a task from starting beside a container that it replaces.</summary>
-    public static bool NeedsHandover(Service service) =>
-        !service.FileSpec.Mode.IsJob
-        && (
-            FindExclusiveReason(service) is not null
-            || (
-                service.Spec.Replicas <= 1
-                && service.UpdatePolicy.Order != UpdateOrder.StartFirst
-                && service.Spec.Container.Mounts.Any(m => m is { Type: MountType.Bind, ReadOnly: false })
-            )
-        );
+    public static bool NeedsHandover(Service service)
+    {
+        if (service.FileSpec.Mode.IsJob)
+            return false;
+        if (FindExclusiveReason(service) is not null)
+            return true;
+        var runsAlone = service.Spec.Replicas <= 1 && service.UpdatePolicy.Order != UpdateOrder.StartFirst;
+        return runsAlone && service.Spec.Container.Mounts.Any(IsWritableBind);
+    }
 
     /// <summary>Whether each task writes to a volume or a folder that is its alone. A socket of the node is no data.</summary>
-    public static bool HasOwnData(Service service) =>
-        NeedsHandover(service)
-        && (
-            FindExclusiveReason(service) is not null
-            || service.Container.Mounts.Any(m =>
-                m is { Type: MountType.Bind, ReadOnly: false } && !HostPaths.IsSystem(m)
-            )
-        );
+    public static bool HasOwnData(Service service)
+    {
+        if (!NeedsHandover(service))
+            return false;
+        if (FindExclusiveReason(service) is not null)
+            return true;
+        return service.Container.Mounts.Any(mount => IsWritableBind(mount) && !HostPaths.IsSystem(mount));
+    }
 
     /// <summary>Returns the full names of the named volumes that the service can write to.</summary>
     public static IEnumerable<string> GetWritableVolumes(ServiceSpec service) =>
@@ -72,42 +71,49 @@ internal static class StorageSharing
             .OfType<string>()
             .Distinct();
 
-    /// <summary>Returns the warnings of <see cref="FindOrderWarnings"/> for all services of a stack.</summary>
-    public static IEnumerable<string> FindWarnings(StackSpec stack) =>
-        from spec in stack.Services
-        where spec.Container.Mounts.Count > 0
-        let service = new Service(default, stack.Name, spec, ServiceOverrides.None, Revision: 0, default, default)
-        from warning in FindOrderWarnings(service)
-        select warning;
+    /// <summary>Returns a warning for each service that asks for old and new tasks side by side, although its storage forbids that.</summary>
+    public static IEnumerable<string> FindWarnings(StackSpec stack)
+    {
+        foreach (var spec in stack.Services.Where(spec => spec.Container.Mounts.Count > 0))
+        {
+            var service = new Service(default, stack.Name, spec, ServiceOverrides.None, Revision: 0, default, default);
+            if (FindOverlapSetting(service) is { } setting && FindExclusiveReason(service) is { } reason)
+                yield return $"The old tasks of {service.FullName} stop before the new ones start, in spite of {setting}: {reason}.";
+        }
+    }
 
     /// <summary>Returns a warning for each volume that the stack would take over from another one.</summary>
     public static IEnumerable<string> FindLeftoverWarnings(Snapshot state, StackSpec stack) =>
-        from volume in stack.Volumes
-        where !volume.External && state.FindVolume(volume.Name)?.Stack != stack.Name
-        from node in state.Nodes
-        from left in node.MadeVolumes ?? []
-        where left.Stack is not null && left.Stack != stack.Name && VolumeNameTemplate.Matches(volume.Name, left.Name)
-        select $"Volume {left.Name} was created by another stack, and its data on node {node.Name} will be used. "
-            + $"To start with an empty one, first run: gantry volume rm {left.Name}";
+        stack
+            .Volumes.Where(volume => !volume.External && state.FindVolume(volume.Name)?.Stack != stack.Name)
+            .SelectMany(volume => DescribeLeftovers(state, stack.Name, volume.Name));
 
-    /// <summary>
-    /// Returns a warning if the file asks for old and new tasks side by side, and their storage forbids that.
-    /// </summary>
-    private static IEnumerable<string> FindOrderWarnings(Service service)
+    private static IEnumerable<string> DescribeLeftovers(Snapshot state, string stack, string template)
     {
-        var requested =
-            service.Release.Strategy == ReleaseStrategy.BlueGreen ? "the blue-green strategy"
-            : service.Spec.Update?.Order == UpdateOrder.StartFirst
-            || service.Spec.Rollback?.Order == UpdateOrder.StartFirst
-                ? "`order: start-first`"
-            : null;
-        return requested is not null && FindExclusiveReason(service) is { } reason
-            ?
-            [
-                $"The old tasks of {service.FullName} stop before the new ones start, in spite of {requested}: {reason}.",
-            ]
-            : [];
+        foreach (var node in state.Nodes)
+        {
+            foreach (var left in node.MadeVolumes ?? [])
+            {
+                var isOfOtherStack = left.Stack is not null && left.Stack != stack;
+                if (isOfOtherStack && VolumeNameTemplate.Matches(template, left.Name))
+                    yield return $"Volume {left.Name} was created by another stack, and its data on node {node.Name} will be used. "
+                        + $"To start with an empty one, first run: gantry volume rm {left.Name}";
+            }
+        }
     }
+
+    /// <returns>The setting that asks for old and new tasks side by side, for display; null if there is none.</returns>
+    private static string? FindOverlapSetting(Service service)
+    {
+        if (service.Release.Strategy == ReleaseStrategy.BlueGreen)
+            return "the blue-green strategy";
+        var startsFirst =
+            service.Spec.Update?.Order == UpdateOrder.StartFirst
+            || service.Spec.Rollback?.Order == UpdateOrder.StartFirst;
+        return startsFirst ? "`order: start-first`" : null;
+    }
+
+    private static bool IsWritableBind(Mount mount) => mount is { Type: MountType.Bind, ReadOnly: false };
 
     private static bool IsPerSlot(Mount mount) =>
         mount.Source is { } source && SwarmPlaceholderExpander.ContainsField(source, SwarmPlaceholderExpander.TaskSlot);

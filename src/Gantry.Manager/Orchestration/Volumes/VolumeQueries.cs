@@ -21,29 +21,37 @@ internal static class VolumeQueries
         public VolumeCopy? FindMarker(string volume) => node.VolumeCopies.FirstOrDefault(copy => copy.Name == volume);
 
         /// <summary>Returns the node as it will report itself after these volumes were removed.</summary>
-        public Node RemoveVolumes(IReadOnlyCollection<string> volumes) =>
-            !node.GetVolumeNames().Any(volumes.Contains)
-                ? node
-                : node with
-                {
-                    ForeignVolumes = [.. node.ForeignVolumes.Except(volumes)],
-                    MadeVolumes = node.MadeVolumes?.ExceptBy(volumes, v => v.Name).ToList(),
-                    VolumeCopies = [.. node.VolumeCopies.ExceptBy(volumes, v => v.Name)],
-                };
+        public Node RemoveVolumes(IReadOnlyCollection<string> volumes)
+        {
+            if (!node.GetVolumeNames().Any(volumes.Contains))
+                return node;
+            return node with
+            {
+                ForeignVolumes = [.. node.ForeignVolumes.Except(volumes)],
+                MadeVolumes = node.MadeVolumes?.ExceptBy(volumes, v => v.Name).ToList(),
+                VolumeCopies = [.. node.VolumeCopies.ExceptBy(volumes, v => v.Name)],
+            };
+        }
+
+        private bool HasVolume(string volume) =>
+            node.ForeignVolumes.Contains(volume) || node.MadeVolumes?.Any(v => v.Name == volume) is true;
     }
 
     extension(Snapshot state)
     {
         /// <summary>Returns the local copies of a volume, by node name.</summary>
-        public List<NodeVolumeCopy> FindCopies(string volume) =>
-            [
-                .. from node in state.Nodes
-                where node.ForeignVolumes.Contains(volume) || node.MadeVolumes?.Any(v => v.Name == volume) is true
-                let marker = node.FindMarker(volume)
-                where marker?.State != VolumeCopyState.Shared
-                orderby node.Name
-                select new NodeVolumeCopy(node, marker),
-            ];
+        public List<NodeVolumeCopy> FindCopies(string volume)
+        {
+            var copies = new List<NodeVolumeCopy>();
+            foreach (var node in state.Nodes.Where(node => node.HasVolume(volume)).OrderBy(node => node.Name))
+            {
+                var marker = node.FindMarker(volume);
+                if (marker?.State != VolumeCopyState.Shared)
+                    copies.Add(new NodeVolumeCopy(node, marker));
+            }
+
+            return copies;
+        }
 
         /// <summary>
         /// Whether the volume's data is tied to a node. For an external volume, the nodes report this because the file
@@ -58,11 +66,15 @@ internal static class VolumeQueries
 
         /// <summary>Returns the local volumes of one slot.</summary>
         /// <param name="node">Only needed for a global service.</param>
-        public IEnumerable<VolumeUse> GetUses(Service service, ContainerSpec container, int slot, NodeId? node) =>
-            from name in service.GetVolumes(container)
-            let volume = state.FindVolume(VolumeNameTemplate.Expand(name, slot, node))
-            where volume is { IsRemoved: false } && state.IsLocal(volume)
-            select new VolumeUse(service, slot, volume, VolumeNameTemplate.IsTemplate(name));
+        public IEnumerable<VolumeUse> GetUses(Service service, ContainerSpec container, int slot, NodeId? node)
+        {
+            foreach (var name in service.GetVolumes(container))
+            {
+                var volume = state.FindVolume(VolumeNameTemplate.Expand(name, slot, node));
+                if (volume is { IsRemoved: false } && state.IsLocal(volume))
+                    yield return new VolumeUse(service, slot, volume, VolumeNameTemplate.IsTemplate(name));
+            }
+        }
 
         /// <summary>Returns the first local volume of a slot whose data is on a node that takes tasks; null if there is none.</summary>
         public VolumeUse? FindAvailableUse(Service service, int slot) =>
@@ -73,10 +85,14 @@ internal static class VolumeQueries
                 );
 
         /// <summary>Returns the local volumes of a task, which may be those of an earlier revision.</summary>
-        public IEnumerable<VolumeUse> GetUses(ServiceTask task) =>
-            state.Find(task.ServiceId) is { } service && state.FindRevision(service.Id, task.Revision) is { } revision
-                ? state.GetUses(service, revision.Container, task.Slot, task.NodeId)
-                : [];
+        public IEnumerable<VolumeUse> GetUses(ServiceTask task)
+        {
+            var service = state.Find(task.ServiceId);
+            if (service is null)
+                return [];
+            var revision = state.FindRevision(service.Id, task.Revision);
+            return revision is null ? [] : state.GetUses(service, revision.Container, task.Slot, task.NodeId);
+        }
 
         /// <summary>Returns the local volumes of all slots of a service, also while it is stopped.</summary>
         public IEnumerable<VolumeUse> GetUses(Service service)
@@ -111,16 +127,26 @@ internal static class VolumeQueries
             state.Find(node)?.FindMarker(volume)?.State == VolumeCopyState.Incomplete;
 
         /// <summary>Returns the standby and set-aside copies of a stack's volume on ready nodes, as records that are not stored.</summary>
-        public IEnumerable<Volume> FindRenamedCopies(Volume volume) =>
-            from node in state.Nodes
-            where node.State == NodeState.Ready
-            from copy in node.MadeVolumes ?? []
-            where copy.Stack == volume.Stack && state.FindVolume(copy.Name) is null
-            where
-                (copy.Labels.GetValueOrDefault(VolumeStandby.Label) ?? SetAsideVolumeName.FindOriginal(copy.Name))
-                == volume.Name
-            group node.Id by copy.Name into holders
-            select new Volume(volume.Stack, new VolumeSpec(holders.Key), [.. holders]);
+        public IEnumerable<Volume> FindRenamedCopies(Volume volume)
+        {
+            var found = new List<(string Name, NodeId Node)>();
+            foreach (var node in state.Nodes.Where(node => node.State == NodeState.Ready))
+            {
+                foreach (var copy in node.MadeVolumes ?? [])
+                {
+                    if (copy.Stack != volume.Stack || state.FindVolume(copy.Name) is not null)
+                        continue;
+                    var original = copy.Labels.GetValueOrDefault(VolumeStandby.Label)
+                        ?? SetAsideVolumeName.FindOriginal(copy.Name);
+                    if (original == volume.Name)
+                        found.Add((copy.Name, node.Id));
+                }
+            }
+
+            return found
+                .GroupBy(copy => copy.Name, copy => copy.Node)
+                .Select(holders => new Volume(volume.Stack, new VolumeSpec(holders.Key), [.. holders]));
+        }
 
         /// <summary>Returns the volumes that move together.</summary>
         public List<Volume> FindMoving(string moveId) => [.. state.Volumes.Where(v => v.Move?.Id == moveId)];
@@ -134,15 +160,12 @@ internal static class VolumeQueries
                 );
 
         /// <summary>Returns the nodes whose copy became a home later than the store knows.</summary>
-        public List<NodeId> FindNewerCopies(Volume volume) =>
-            volume.Homes.Count == 0
-                ? []
-                :
-                [
-                    .. state
-                        .FindCopies(volume.Name)
-                        .Where(copy => copy.IsNewerThan(volume))
-                        .Select(copy => copy.Node.Id),
-                ];
+        public List<NodeId> FindNewerCopies(Volume volume)
+        {
+            if (volume.Homes.Count == 0)
+                return [];
+            var newer = state.FindCopies(volume.Name).Where(copy => copy.IsNewerThan(volume));
+            return [.. newer.Select(copy => copy.Node.Id)];
+        }
     }
 }
