@@ -46,30 +46,22 @@ internal sealed class ImportPlanner(
         if (source == ImportSource.Swarm)
             TraefikReplacement.Apply(stacks);
         var files = stacks.ConvertAll(Convert);
-        var (secrets, labels) = (FindSecrets(), FindLabels());
+        var secrets = FindSecrets();
+        var labels = FindLabels();
+        var nodes = _services.SelectMany(service => service.Containers).Select(container => container.Engine.Node.Id);
         var record = new StackImport(
             source,
             origin.Node.Id,
             stacks.ConvertAll(stack => stack.Name),
             _services.ConvertAll(service => service.Original!),
-            [
-                .. _services
-                    .SelectMany(service => service.Containers)
-                    .Select(container => container.Engine.Node.Id)
-                    .Distinct()
-                    .Order(),
-            ],
+            [.. nodes.Distinct().Order()],
             [.. FindNamedVolumes(), .. _unnamed.Select(volume => new ImportedVolume(volume.Target, volume.NodeId))],
             _unnamed
         )
         {
             Hostnames = FindHostnames(),
         };
-        foreach (var shared in _unnamed.GroupBy(volume => volume.Name).Where(same => same.Count() > 1))
-            _problems.Add(
-                $"{string.Join(" and ", shared.Select(volume => $"{volume.Stack}_{volume.Service}").Distinct())} share the unnamed volume at {shared.First().Path}. Give it a name first."
-            );
-
+        CheckSharedUnnamedVolumes();
         _warnings.AddRange(record.Services.Select(service => service.GetUndoWarning()).OfType<string>());
         var summary = new ImportPlanGroup(
             files,
@@ -80,18 +72,32 @@ internal sealed class ImportPlanner(
         return new PlannedImport(summary, record, secrets, networks, configs, labels);
     }
 
-    private Dictionary<string, string> FindHostnames() =>
-        (
-            from service in _services
-            from slot in service.Containers.Index()
-            where slot.Item.IsStateful && service.Definition["hostname"] is null
-            select (
-                $"{service.FullName}.{(service.IsGlobal ? $"{slot.Item.Engine.Node.Id}" : $"{slot.Index + 1}")}",
-                slot.Item.ShortId
-            )
-        )
-            .DistinctBy(slot => slot.Item1)
-            .ToDictionary();
+    private void CheckSharedUnnamedVolumes()
+    {
+        foreach (var shared in _unnamed.GroupBy(volume => volume.Name).Where(same => same.Count() > 1))
+        {
+            var services = shared.Select(volume => $"{volume.Stack}_{volume.Service}").Distinct();
+            _problems.Add(
+                $"{string.Join(" and ", services)} share the unnamed volume at {shared.First().Path}. Give it a name first."
+            );
+        }
+    }
+
+    private Dictionary<string, string> FindHostnames()
+    {
+        var hostnames = new Dictionary<string, string>();
+        foreach (var service in _services.Where(service => service.Definition["hostname"] is null))
+        {
+            foreach (var (index, container) in service.Containers.Index())
+            {
+                var slot = service.IsGlobal ? $"{container.Engine.Node.Id}" : $"{index + 1}";
+                if (container.IsStateful)
+                    hostnames.TryAdd($"{service.FullName}.{slot}", container.ShortId);
+            }
+        }
+
+        return hostnames;
+    }
 
     private IEnumerable<IGrouping<string, SourceStack>> FindShared(string section) =>
         [
@@ -101,16 +107,24 @@ internal sealed class ImportPlanner(
                 .Where(users => users.Count() > 1),
         ];
 
-    private List<CreateNetworkRequest> ShareNetworks() =>
-        [
-            .. from users in FindShared("networks")
-            let declaration = users.Select(stack => stack.MakeExternal("networks", users.Key)).ToList()[0]
-            select new CreateNetworkRequest(
-                users.Key + SourceStack.NetworkSuffix,
-                Internal: declaration.IsTrue("internal"),
-                Attachable: declaration.IsTrue("attachable")
-            ),
-        ];
+    private List<CreateNetworkRequest> ShareNetworks()
+    {
+        var requests = new List<CreateNetworkRequest>();
+        foreach (var users in FindShared("networks"))
+        {
+            // It becomes external in each stack, and the first one's declaration applies.
+            var declarations = users.Select(stack => stack.MakeExternal("networks", users.Key)).ToList();
+            requests.Add(
+                new CreateNetworkRequest(
+                    users.Key + SourceStack.NetworkSuffix,
+                    Internal: declarations[0].IsTrue("internal"),
+                    Attachable: declarations[0].IsTrue("attachable")
+                )
+            );
+        }
+
+        return requests;
+    }
 
     // A config that was created on its own may also be used by the stacks of another group.
     private Dictionary<string, byte[]> ShareConfigs()
@@ -118,11 +132,10 @@ internal sealed class ImportPlanner(
         var shared = new Dictionary<string, byte[]>();
         foreach (var stack in stacks)
         {
-            foreach (
-                var (name, content) in stack
-                    .Configs.Where(config => !config.Key.StartsWith($"{stack.Name}_", StringComparison.Ordinal))
-                    .ToList()
-            )
+            var foreign = stack
+                .Configs.Where(config => !config.Key.StartsWith($"{stack.Name}_", StringComparison.Ordinal))
+                .ToList();
+            foreach (var (name, content) in foreign)
             {
                 shared[name] = content;
                 if (stack.MakeExternal("configs", name)["template_driver"] is not null)
@@ -212,71 +225,93 @@ internal sealed class ImportPlanner(
             service.Original = service.Original! with { Mounts = GetUndoMounts(service) };
     }
 
-    private Dictionary<string, string> GetUndoMounts(SourceService service) =>
-        (
-            from volume in _unnamed
-            join container in service.Original!.DataContainers on volume.Container equals container.Id
-            group (container.SwarmNodeId, volume.Target) by volume.Path
-        ).ToDictionary(
-            path => path.Key,
-            path =>
-                path.ToList() switch
-                {
-                    [var only] => only.Target,
-                    var all when service.Original!.HasDataPerNode => SwarmVolumeTemplate.CreatePerNode(all),
-                    _ => AnonymousVolume.GetNameTemplate(service.FullName, path.Key),
-                }
-        );
+    /// <returns>The source that Swarm must mount after an undo, by path.</returns>
+    private Dictionary<string, string> GetUndoMounts(SourceService service)
+    {
+        var copies = new List<(string Path, string SwarmNodeId, string Target)>();
+        foreach (var volume in _unnamed)
+        {
+            foreach (
+                var container in service.Original!.DataContainers.Where(container => container.Id == volume.Container)
+            )
+                copies.Add((volume.Path, container.SwarmNodeId, volume.Target));
+        }
+
+        return copies
+            .GroupBy(copy => copy.Path, copy => (copy.SwarmNodeId, copy.Target))
+            .ToDictionary(path => path.Key, path => GetUndoSource(service, path.Key, [.. path]));
+    }
+
+    private static string GetUndoSource(
+        SourceService service,
+        string path,
+        List<(string SwarmNodeId, string Target)> copies
+    )
+    {
+        if (copies.Count == 1)
+            return copies[0].Target;
+        if (service.Original!.HasDataPerNode)
+            return SwarmVolumeTemplate.CreatePerNode(copies);
+        return AnonymousVolume.GetNameTemplate(service.FullName, path);
+    }
 
     // Gantry's volumes have one home, unless each replica of one service has its own.
     private List<ImportedVolume> FindNamedVolumes()
     {
-        var uses = (
-            from service in _services
-            from container in service.Containers
-            from volume in container.GetLocalVolumes()
-            where !volume.IsUnnamed
-            select (Service: service, Volume: new ImportedVolume(volume.Name, container.Engine.Node.Id))
-        ).ToList();
+        var uses = _services
+            .SelectMany(ListNamedVolumes, (service, volume) => (Service: service, Volume: volume))
+            .ToList();
         foreach (var volume in uses.GroupBy(use => use.Volume.Name))
         {
             var nodeSets = volume
                 .GroupBy(use => use.Service.FullName, use => use.Volume.NodeId)
                 .Select(nodes => string.Join(' ', nodes.Distinct().Order()));
-            if (nodeSets.Distinct().Count() > 1)
-                _problems.Add(
-                    $"Volume {volume.Key} has separate data on {string.Join(" and ", volume.Select(use => state.GetNodeName(use.Volume.NodeId)).Distinct())}, for different services. Give each service a volume of its own first."
-                );
+            if (nodeSets.Distinct().Count() <= 1)
+                continue;
+            var names = volume.Select(use => state.GetNodeName(use.Volume.NodeId)).Distinct();
+            _problems.Add(
+                $"Volume {volume.Key} has separate data on {string.Join(" and ", names)}, for different services. Give each service a volume of its own first."
+            );
         }
 
         return [.. uses.Select(use => use.Volume).Distinct()];
     }
 
+    private static IEnumerable<ImportedVolume> ListNamedVolumes(SourceService service)
+    {
+        foreach (var container in service.Containers)
+        {
+            foreach (var volume in container.GetLocalVolumes().Where(volume => !volume.IsUnnamed))
+                yield return new ImportedVolume(volume.Name, container.Engine.Node.Id);
+        }
+    }
+
     private List<ImportedSecret> FindSecrets()
     {
         var secrets = new List<ImportedSecret>();
-        foreach (
-            var users in _services
-                .SelectMany(service => service.SecretPaths, (service, secret) => (service, secret))
-                .GroupBy(use => use.secret.Key)
-        )
+        foreach (var name in _services.SelectMany(service => service.SecretPaths.Keys).Distinct())
         {
-            var readable =
-                from use in users
-                from container in use.service.Containers
-                where container.IsRunning
-                select new ImportedSecret(users.Key, container.Engine.Node.Id, container.Id, use.secret.Value);
-            secrets.AddRange(readable.DistinctBy(secret => secret.Container));
-            if (
-                !secrets.Exists(secret => secret.Name == users.Key)
-                && state.FindSecret(SecretKind.Secret, users.Key) is null
-            )
+            var readable = _services
+                .SelectMany(service => FindReadable(service, name))
+                .DistinctBy(secret => secret.Container)
+                .ToList();
+            secrets.AddRange(readable);
+            if (readable.Count == 0 && state.FindSecret(SecretKind.Secret, name) is null)
                 _problems.Add(
-                    $"No running container has secret {users.Key}. Create it first: gantry secret create {users.Key} FILE"
+                    $"No running container has secret {name}. Create it first: gantry secret create {name} FILE"
                 );
         }
 
         return secrets;
+    }
+
+    private static IEnumerable<ImportedSecret> FindReadable(SourceService service, string secret)
+    {
+        if (!service.SecretPaths.TryGetValue(secret, out var path))
+            return [];
+        return service
+            .Containers.Where(container => container.IsRunning)
+            .Select(container => new ImportedSecret(secret, container.Engine.Node.Id, container.Id, path));
     }
 
     private Dictionary<NodeId, Dictionary<string, string>> FindLabels()
@@ -304,14 +339,20 @@ internal sealed class ImportPlanner(
             .SelectMany(service => service.Containers)
             .Select(container => container.Id)
             .ToHashSet();
-        _warnings.AddRange(
-            from engine in engines
-            from container in engine.Json.GetItems("Containers")
-            where container.IsTrue("State.Running") && !imported.Contains(container.GetText("Id"))
-            from network in container.GetMembers("NetworkSettings.Networks")
-            where networks.Contains(network.Key)
-            select $"Container {container.GetText("Name").TrimStart('/')} on {engine.Node.Name} is not imported, and can no longer reach the services on network {network.Key}."
-        );
+        foreach (var engine in engines)
+        {
+            foreach (var container in engine.Json.GetItems("Containers"))
+            {
+                if (!container.IsTrue("State.Running") || imported.Contains(container.GetText("Id")))
+                    continue;
+                var name = container.GetText("Name").TrimStart('/');
+                var joined = container.GetMembers("NetworkSettings.Networks").Select(network => network.Key);
+                foreach (var network in joined.Where(networks.Contains))
+                    _warnings.Add(
+                        $"Container {name} on {engine.Node.Name} is not imported, and can no longer reach the services on network {network}."
+                    );
+            }
+        }
     }
 
     private IEnumerable<string> DescribeSteps(
@@ -324,7 +365,8 @@ internal sealed class ImportPlanner(
             yield return $"Copy the secrets {string.Join(", ", secrets.Select(secret => secret.Name).Distinct())}.";
         foreach (var (node, missing) in labels)
             yield return $"Label node {state.GetNodeName(node)} with {string.Join(", ", missing.Select(label => $"{label.Key}={label.Value}"))}.";
-        yield return $"Stop {string.Join(", then ", record.GetStopOrder().Select(stage => string.Join(", ", stage.Select(service => service.Name))))} in {source}.";
+        var stages = record.GetStopOrder().Select(stage => string.Join(", ", stage.Select(service => service.Name)));
+        yield return $"Stop {string.Join(", then ", stages)} in {source}.";
         foreach (var volume in record.Volumes)
             yield return _unnamed.Find(unnamed => unnamed.Target == volume.Name) is { } moved
                 ? $"Keep the unnamed volume at {moved.Path} of {moved.Stack}_{moved.Service} on {state.GetNodeName(volume.NodeId)}, as {volume.Name}."

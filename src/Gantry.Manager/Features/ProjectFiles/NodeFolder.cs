@@ -27,14 +27,14 @@ internal sealed record NodeFolder(string Path, string? Node)
             .GetServices(stack)
             .Where(service => service is { IsRemoved: false, OneOffOf: null })
             .Select(service => service.Spec);
+        var folder = FindIn(state, stack, current, sources);
+        if (folder is not null || !includesEarlier)
+            return folder;
         return state
             .GetRevisions(stack)
-            .Where(_ => includesEarlier)
             .Reverse()
-            .Select(revision => revision.Services)
-            .Prepend(current)
-            .Select(services => FindIn(state, stack, services, sources))
-            .FirstOrDefault(folder => folder is not null);
+            .Select(revision => FindIn(state, stack, revision.Services, sources))
+            .FirstOrDefault(earlier => earlier is not null);
     }
 
     /// <returns>The name of the only node that the service may run on; null if it has no such constraint.</returns>
@@ -50,60 +50,69 @@ internal sealed record NodeFolder(string Path, string? Node)
         ProjectMountGroup sources
     )
     {
-        var matches = (
-            from service in services
-            from old in service.Container.Mounts
-            from use in sources.Uses
-            where old.Type == MountType.Bind && IsSameSource(old, use.Mount, service.Name == use.Service.Name)
-            orderby old.ReadOnly
-            select (
-                Service: service,
-                old.Source,
-                Root: old.Source![..^(use.Mount.ProjectPath!.Length - sources.Root.Length)]
-            )
-        ).ToList();
-        if (matches is not [var first, ..])
+        var matches = services
+            .SelectMany(service => FindMatches(service, sources))
+            .OrderBy(match => match.Mount.ReadOnly)
+            .ToList();
+        if (matches.Count == 0)
             return null;
 
+        var first = matches[0];
+        var nodes = matches.SelectMany(match => GetNodes(state, stack, match.Service)).Distinct().ToList();
         var mounts = state
             .GetRevisions(stack)
             .SelectMany(revision => revision.Services)
+            .Append(first.Service)
             .SelectMany(spec => spec.Container.Mounts);
-        return new NodeFolder(
-            first.Root,
-            matches.SelectMany(match => GetNodes(state, stack, match.Service)).Distinct().ToList() is [var only]
-                ? only
-                : null
-        )
+        return new NodeFolder(first.Root, nodes.Count == 1 ? nodes[0] : null)
         {
-            WasWritable = mounts
-                .Concat(first.Service.Container.Mounts)
-                .Any(mount => !mount.ReadOnly && matches.Exists(match => match.Source == mount.Source)),
+            WasWritable = mounts.Any(mount =>
+                !mount.ReadOnly && matches.Exists(match => match.Mount.Source == mount.Source)
+            ),
         };
+    }
+
+    private static IEnumerable<MatchingMount> FindMatches(ServiceSpec service, ProjectMountGroup sources)
+    {
+        foreach (var old in service.Container.Mounts.Where(mount => mount.Type == MountType.Bind))
+        {
+            foreach (var (user, mount) in sources.Uses)
+            {
+                if (!IsSameSource(old, mount, isSameService: service.Name == user.Name))
+                    continue;
+                var lengthBelowRoot = mount.ProjectPath!.Length - sources.Root.Length;
+                yield return new MatchingMount(service, old, old.Source![..^lengthBelowRoot]);
+            }
+        }
     }
 
     private static bool IsSameSource(Mount old, Mount next, bool isSameService)
     {
         var names = next.ProjectPath![ProjectPath.GetSelfAndParents(next.ProjectPath!).Last().Length..];
+        if (!old.Source!.EndsWith(names, StringComparison.Ordinal))
+            return false;
+        if (old.Source == next.Source)
+            return true;
         var isSameTarget = old.Target == next.Target;
-        return old.Source!.EndsWith(names, StringComparison.Ordinal)
-            && (
-                old.Source == next.Source
-                || (names.Length == 0 ? isSameService && isSameTarget : isSameService || isSameTarget)
-            );
+        return names.Length == 0 ? isSameService && isSameTarget : isSameService || isSameTarget;
     }
 
     /// <summary>Returns the names of the nodes on which the slots of a service have run last.</summary>
-    public static List<string> GetNodes(Snapshot state, string stack, ServiceSpec spec) =>
-        FindPinnedNode(spec) is { } pinned
-            ? [pinned]
-            :
-            [
-                .. from service in state.GetServices(stack)
-                where service.Name == spec.Name
-                from task in state.GetTasks(service.Id)
-                where task is { NodeId: not null, Observed.StartedAt: not null }
-                group task by task.Name into slot
-                select state.GetNodeName(slot.MaxBy(task => task.CreatedAt)!.NodeId!.Value),
-            ];
+    public static List<string> GetNodes(Snapshot state, string stack, ServiceSpec spec)
+    {
+        if (FindPinnedNode(spec) is { } pinned)
+            return [pinned];
+        var lastOfEachSlot = state
+            .GetServices(stack)
+            .Where(service => service.Name == spec.Name)
+            .SelectMany(service => state.GetTasks(service.Id))
+            .Where(task => task is { NodeId: not null, Observed.StartedAt: not null })
+            .GroupBy(task => task.Name)
+            .Select(slot => slot.MaxBy(task => task.CreatedAt)!);
+        return [.. lastOfEachSlot.Select(task => state.GetNodeName(task.NodeId!.Value))];
+    }
+
+    /// <summary>A deployed bind mount of one of the sources.</summary>
+    /// <param name="Root">Where it has the root of their group on the node.</param>
+    private sealed record MatchingMount(ServiceSpec Service, Mount Mount, string Root);
 }

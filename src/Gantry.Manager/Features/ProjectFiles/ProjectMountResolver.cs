@@ -26,29 +26,11 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
             await DeliverAsync(same.First() with { Groups = [.. same.SelectMany(mounts => mounts.Groups)] }, ct);
 
         resolution.Problems.AddRange(FindSplitMounts());
-        var added = resolution
-            .Resolved.Values.Where(mount => mount.Type == MountType.Volume)
-            .Select(mount => new VolumeSpec(mount.Source!));
-        var resolved =
-            groups.Count == 0
-                ? Stack
-                : Stack with
-                {
-                    Services = [.. Stack.Services.Select(Rewrite)],
-                    Volumes =
-                    [
-                        .. Stack
-                            .Volumes.UnionBy(added, volume => volume.Name)
-                            .OrderBy(volume => volume.Name, StringComparer.Ordinal),
-                    ],
-                };
-        return new(
-            resolved,
-            resolution.Trees,
-            resolution.Warnings,
-            [.. resolution.Problems.Distinct()],
-            resolution.Problems.Count > 0 ? [] : [.. FindAbandonedVolumes(resolved), .. FindAbandonedFolders(resolved)]
-        )
+        var resolved = groups.Count == 0 ? Stack : RewriteStack();
+        List<SuspectedDanger> dangers = [];
+        if (resolution.Problems.Count == 0)
+            dangers = [.. FindAbandonedVolumes(resolved), .. FindAbandonedFolders(resolved)];
+        return new(resolved, resolution.Trees, resolution.Warnings, [.. resolution.Problems.Distinct()], dangers)
         {
             Notes = resolution.Notes,
             Conflicts = resolution.Conflicts,
@@ -61,17 +43,17 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
         resolution.Problems.AddRange(resolution.Rules.FindProblems(groups));
         if (resolution.Request.InPlace is { } name && State.Nodes.All(node => node.Name != name))
             resolution.Problems.Add($"--in-place: there is no node '{name}'. List the nodes with 'gantry node ls'.");
-        resolution.Warnings.AddRange(
-            from outer in groups
-            from inner in groups
-            where outer.Surrounds(inner) && (outer.IsWritable || inner.IsWritable)
-            select new WarningGroup(
-                "separate_copies",
-                [
-                    $"{inner.Root} lies in '{outer.Root}', but they become separate copies. To share the files, start both paths with '{outer.Root}'.",
-                ]
-            )
-        );
+        foreach (var outer in groups)
+        {
+            foreach (var inner in groups.Where(outer.Surrounds))
+            {
+                if (outer.IsWritable || inner.IsWritable)
+                    resolution.Warn(
+                        "separate_copies",
+                        $"{inner.Root} lies in '{outer.Root}', but they become separate copies. To share the files, start both paths with '{outer.Root}'."
+                    );
+            }
+        }
     }
 
     /// <returns>The volume that the group mounts; null if it is resolved without one.</returns>
@@ -81,11 +63,11 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
         var startsOver = resolution.Rules.Replaced.Contains(group.Root) && !CanReplaceInVolume(group, current);
         if (!startsOver)
         {
-            if (TryUseNodeFolder(group, isNew: current is null && resolution.FindDeployed(group.Root) is null))
+            var isNew = current is null && resolution.FindDeployed(group.Root) is null;
+            if (TryUseNodeFolder(group, isNew))
                 return null;
-            resolution.Problems.AddRange(
-                FindUnreachableData(current is null ? FindWritableRoot(group) ?? group.Root : group.Root, current)
-            );
+            var mounted = current is null ? FindWritableRoot(group) ?? group.Root : group.Root;
+            resolution.Problems.AddRange(FindUnreachableData(mounted, current));
             if (current is not null && MustKeep(group, current, root))
                 return new(current, root, [group]);
         }
@@ -116,11 +98,9 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
     private bool TryUseNodeFolder(ProjectMountGroup group, bool isNew)
     {
         var folder = NodeFolder.FindMounted(State, Stack.Name, group, includesEarlier: isNew);
-        if (
-            !group.IsWritable
-            && folder is not { WasWritable: true }
-            && resolution.FindSource(group.Root)?.Tree is not null
-        )
+        var mayHaveData = group.IsWritable || folder is { WasWritable: true };
+        var isSent = resolution.FindSource(group.Root)?.Tree is not null;
+        if (isSent && !mayHaveData)
         {
             if (folder is not null)
                 resolution.Warn(
@@ -152,11 +132,13 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
         return true;
     }
 
-    private NodeFolder? FindRequestedFolder(ProjectMountGroup group) =>
-        resolution.Request.InPlace is { } node
-        && group.Uses.First(use => use.Mount.ProjectPath == group.Root).Mount.Source is ['/', ..] path
-            ? new NodeFolder(path, node)
-            : null;
+    private NodeFolder? FindRequestedFolder(ProjectMountGroup group)
+    {
+        if (resolution.Request.InPlace is not { } node)
+            return null;
+        var path = group.Uses.First(use => use.Mount.ProjectPath == group.Root).Mount.Source;
+        return path is ['/', ..] ? new NodeFolder(path, node) : null;
+    }
 
     // If --in-place names the wrong node, its engine must not create an empty folder. Running tasks keep their spec.
     private Mount CreateBindMount(Mount mount, string path)
@@ -177,16 +159,21 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
     /// <returns>The volume that holds the path now, if any, and the path of the project that is its root.</returns>
     private (ProjectVolumeName? Volume, string Root) FindVolume(string path)
     {
-        IEnumerable<ProjectVolumeName?> candidates = resolution.FindDeployed(path) is { } mount
+        List<ProjectVolumeName?> candidates = resolution.FindDeployed(path) is { } mount
             ? [ProjectVolumeName.Parse(mount.Source!)]
             : [.. resolution.Volumes.Keys];
-        return (
-            from root in ProjectPath.GetSelfAndParents(path)
-            from volume in candidates
-            where volume?.Key == ProjectVolumeName.GetKey(root)
-            orderby IsMounted(volume) descending, volume.Number descending
-            select (volume, root)
-        ).FirstOrDefault();
+        var matches = new List<(ProjectVolumeName Volume, string Root)>();
+        foreach (var root in ProjectPath.GetSelfAndParents(path))
+        {
+            var key = ProjectVolumeName.GetKey(root);
+            foreach (var volume in candidates.OfType<ProjectVolumeName>().Where(volume => volume.Key == key))
+                matches.Add((volume, root));
+        }
+
+        return matches
+            .OrderByDescending(match => IsMounted(match.Volume))
+            .ThenByDescending(match => match.Volume.Number)
+            .FirstOrDefault();
     }
 
     private ProjectVolumeName CreateVolumeName(string path)
@@ -220,21 +207,26 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
         return mounts.Exists(mount => !mount.ReadOnly && ProjectPath.Contains(root, mount.ProjectPath!)) ? root : null;
     }
 
-    private IEnumerable<string> FindSplitMounts() =>
-        from kept in resolution.Kept
-        from mount in resolution.Resolved.Values
-        where
-            mount.ProjectPath is { } path
-            && mount.Source != kept.Mount.Source
-            && (
-                ProjectPath.Contains(path, kept.Mount.ProjectPath!)
-                || ProjectPath.Contains(kept.Mount.ProjectPath!, path)
-            )
-        select $"Cannot mount {mount.ProjectPath}: service '{kept.Service}' would keep another copy of it in volume {kept.Mount.Source}. Deploy that service too.";
+    private IEnumerable<string> FindSplitMounts()
+    {
+        foreach (var (service, kept) in resolution.Kept)
+        {
+            foreach (var mount in resolution.Resolved.Values)
+            {
+                if (mount.ProjectPath is not { } path || mount.Source == kept.Source)
+                    continue;
+                var overlaps =
+                    ProjectPath.Contains(path, kept.ProjectPath!) || ProjectPath.Contains(kept.ProjectPath!, path);
+                if (overlaps)
+                    yield return $"Cannot mount {path}: service '{service}' would keep another copy of it in volume {kept.Source}. Deploy that service too.";
+            }
+        }
+    }
 
     private void DescribeVolume(VolumeMounts mounts)
     {
-        var (volume, root, _) = mounts;
+        var volume = mounts.Volume;
+        var root = mounts.Root;
         var tree = resolution.FindSource(root)?.Tree;
         if (!resolution.Volumes.ContainsKey(volume) && !IsMounted(volume))
             resolution.Warn(
@@ -299,106 +291,142 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
     private IEnumerable<string> FindUnreachableData(string root, ProjectVolumeName? current) =>
         FindNestedData(root, current).Concat(FindAmbiguousData(root, current));
 
-    private IEnumerable<string> FindNestedData(string root, ProjectVolumeName? current) =>
-        from volume in resolution.Volumes.Keys
-        where volume.IsBelow(root) && MayHaveData(volume)
-        where IsMounted(volume) || (resolution.FindDeployed(root) is null && volume.Number >= (current?.Number ?? 0))
-        select $"Cannot mount {root}: a path in it has its data in volume {volume}. Mount only that path. To start without the data, deploy with --replace-files {root}. The volume is kept.";
+    private IEnumerable<string> FindNestedData(string root, ProjectVolumeName? current)
+    {
+        var isNewMount = resolution.FindDeployed(root) is null;
+        foreach (var volume in resolution.Volumes.Keys.Where(volume => volume.IsBelow(root) && MayHaveData(volume)))
+        {
+            var isSuperseded = volume.Number < (current?.Number ?? 0);
+            if (IsMounted(volume) || (isNewMount && !isSuperseded))
+                yield return $"Cannot mount {root}: a path in it has its data in volume {volume}. Mount only that path. To start without the data, deploy with --replace-files {root}. The volume is kept.";
+        }
+    }
 
     // After --replace-files and a rollback, the newest volume is not the one that was in use.
     private IEnumerable<string> FindAmbiguousData(string root, ProjectVolumeName? current)
     {
+        if (current is null || IsMounted(current))
+            yield break;
         var same = resolution
-            .Volumes.Keys.Where(volume => volume.Key == current?.Key)
+            .Volumes.Keys.Where(volume => volume.Key == current.Key)
             .OrderBy(volume => volume.Number)
             .ToList();
-        if (
-            current is not null
-            && !IsMounted(current)
-            && same.Exists(volume => volume != current && MayHaveData(volume, root))
-        )
+        if (same.Exists(volume => volume != current && MayHaveData(volume, root)))
             yield return $"Cannot mount {root}: it is unknown which volume has its current data: {string.Join(", ", same)}. Keep one, and remove the others with 'gantry volume rm'. 'gantry volume backup' saves their files.";
     }
 
-    private IEnumerable<SuspectedDanger> FindAbandonedFolders(StackSpec resolved) =>
-        from service in resolved.Services
-        from mount in service.Container.Mounts
-        where mount.ProjectPath is { } path && !resolution.Rules.Replaced.Any(root => ProjectPath.Contains(root, path))
-        from old in State.FindService(Stack.Name, service.Name)?.Container.Mounts ?? []
-        where old is { Type: MountType.Bind, ReadOnly: false } && old.Target == mount.Target
-        select new SuspectedDanger(
-            Danger.EmptyStart,
-            old.Source!,
-            $"{Stack.Name}_{service.Name} would start without its data at {mount.Target}, which is in {old.Source} of its node. To keep the data, mount that path. To use the project's files, deploy with --replace-files {mount.ProjectPath}."
-        );
+    private IEnumerable<SuspectedDanger> FindAbandonedFolders(StackSpec resolved)
+    {
+        foreach (var (service, mount) in ListMounts(resolved))
+        {
+            if (mount.ProjectPath is not { } path || IsReplaced(path))
+                continue;
+            var deployed = State.FindService(Stack.Name, service)?.Container.Mounts ?? [];
+            var folders = deployed.Where(old =>
+                old is { Type: MountType.Bind, ReadOnly: false } && old.Target == mount.Target
+            );
+            foreach (var old in folders)
+                yield return new SuspectedDanger(
+                    Danger.EmptyStart,
+                    old.Source!,
+                    $"{Stack.Name}_{service} would start without its data at {mount.Target}, which is in {old.Source} of its node. To keep the data, mount that path. To use the project's files, deploy with --replace-files {path}."
+                );
+        }
+    }
 
     // The source was renamed, the compose file has moved, or the mount has become one of another kind.
-    private IEnumerable<SuspectedDanger> FindAbandonedVolumes(StackSpec resolved) =>
-        from old in resolution.Deployed.DistinctBy(use => (use.Service, use.Mount.Target))
-        let volume = ProjectVolumeName.Parse(old.Mount.Source!)
-        where
-            volume is not null
-            && MayHaveData(volume)
-            && !resolution.Rules.Replaced.Any(path => ProjectPath.Contains(path, old.Mount.ProjectPath!))
-        where !resolved.Services.Any(service => service.Container.MountsVolume($"{volume}"))
-        from service in resolved.Services
-        from mount in service.Container.Mounts
-        where
-            mount.Target == old.Mount.Target
-            && (service.Name == old.Service || State.FindService(Stack.Name, service.Name) is null)
-        select new SuspectedDanger(
-            Danger.EmptyStart,
-            $"{volume}",
-            $"{Stack.Name}_{service.Name} would start without its data at {mount.Target}, which is in volume {volume}. To keep the data, mount {old.Mount.ProjectPath} there{(resolution.Request.InPlace is null ? "" : " without --in-place")}, or a volume with `name: {volume}`."
+    private IEnumerable<SuspectedDanger> FindAbandonedVolumes(StackSpec resolved)
+    {
+        var option = resolution.Request.InPlace is null ? "" : " without --in-place";
+        foreach (var (oldService, old) in resolution.Deployed.DistinctBy(use => (use.Service, use.Mount.Target)))
+        {
+            if (FindAbandonedVolume(resolved, old) is not { } volume)
+                continue;
+            foreach (var (service, mount) in ListMounts(resolved).Where(use => use.Mount.Target == old.Target))
+            {
+                var isSameOrNew = service == oldService || State.FindService(Stack.Name, service) is null;
+                if (isSameOrNew)
+                    yield return new SuspectedDanger(
+                        Danger.EmptyStart,
+                        $"{volume}",
+                        $"{Stack.Name}_{service} would start without its data at {mount.Target}, which is in volume {volume}. To keep the data, mount {old.ProjectPath} there{option}, or a volume with `name: {volume}`."
+                    );
+            }
+        }
+    }
+
+    /// <returns>The volume of a deployed mount, if it may have data and no service would mount it; otherwise null.</returns>
+    private ProjectVolumeName? FindAbandonedVolume(StackSpec resolved, Mount deployed)
+    {
+        var volume = ProjectVolumeName.Parse(deployed.Source!);
+        if (volume is null || !MayHaveData(volume) || IsReplaced(deployed.ProjectPath!))
+            return null;
+        var isStillMounted = resolved.Services.Any(service => service.Container.MountsVolume($"{volume}"));
+        return isStillMounted ? null : volume;
+    }
+
+    private static IEnumerable<(string Service, Mount Mount)> ListMounts(StackSpec stack) =>
+        stack.Services.SelectMany(service => service.Container.Mounts, (service, mount) => (service.Name, mount));
+
+    private bool IsReplaced(string path) => resolution.Rules.Replaced.Any(root => ProjectPath.Contains(root, path));
+
+    private StackSpec RewriteStack()
+    {
+        var added = resolution
+            .Resolved.Values.Where(mount => mount.Type == MountType.Volume)
+            .Select(mount => new VolumeSpec(mount.Source!));
+        var volumes = Stack
+            .Volumes.UnionBy(added, volume => volume.Name)
+            .OrderBy(volume => volume.Name, StringComparer.Ordinal);
+        return Stack with { Services = [.. Stack.Services.Select(Rewrite)], Volumes = [.. volumes] };
+    }
+
+    private ServiceSpec Rewrite(ServiceSpec service)
+    {
+        var mounts = service.Container.Mounts.Select(mount =>
+            resolution.Resolved.GetValueOrDefault((service.Name, mount), mount)
         );
 
-    private ServiceSpec Rewrite(ServiceSpec service) =>
-        service with
+        // The next deploy takes the node from the first constraint.
+        var pins = _pins.Where(pin => pin.Service == service.Name).Select(pin => pin.Constraint);
+        return service with
         {
-            Container = service.Container with
-            {
-                Mounts =
-                [
-                    .. service.Container.Mounts.Select(mount =>
-                        resolution.Resolved.GetValueOrDefault((service.Name, mount), mount)
-                    ),
-                ],
-            },
-            Placement = service.Placement with
-            {
-                Constraints =
-                [
-                    // The next deploy takes the node from the first constraint.
-                    .. _pins
-                        .Where(pin => pin.Service == service.Name)
-                        .Select(pin => pin.Constraint)
-                        .Union(service.Placement.Constraints),
-                ],
-            },
+            Container = service.Container with { Mounts = [.. mounts] },
+            Placement = service.Placement with { Constraints = [.. pins.Union(service.Placement.Constraints)] },
         };
+    }
 
     private bool IsMounted(ProjectVolumeName volume) => resolution.FindDeployed(volume) is not null;
 
     /// <summary>Whether a container may have written to the volume, or it has an untracked file that the request lacks.</summary>
     private bool MayHaveData(ProjectVolumeName volume, string? root = null)
     {
-        if (!resolution.Volumes.TryGetValue(volume, out var status) || status is { HasData: false, Tree: null })
+        if (!resolution.Volumes.TryGetValue(volume, out var status))
             return false;
-        return status is not { HasData: false }
-            || resolution.FindTree(status.Tree) is not { } tree
-            || HasUnsentFiles(tree, root ?? resolution.FindDeployed(volume)?.GetProjectRoot());
+        if (status is not { HasData: false })
+            return true;
+        if (status.Tree is null)
+            return false;
+        var delivered = resolution.FindTree(status.Tree);
+        return delivered is null
+            || HasUnsentFiles(delivered, root ?? resolution.FindDeployed(volume)?.GetProjectRoot());
     }
 
     // A file counts as sent if it was edited or renamed.
     private bool HasUnsentFiles(ProjectTree delivered, string? root)
     {
-        var sent = (
-            from source in resolution.Request.Sources ?? []
-            where source.Tree is not null && source.Tree.Validate() is null
-            from file in source.Tree!.Files
-            from key in file.Chunks.Append(ProjectPath.Join(source.Path, file.Path))
-            select key
-        ).ToHashSet();
+        var sent = new HashSet<string>();
+        foreach (var source in resolution.Request.Sources ?? [])
+        {
+            if (source.Tree is not { } tree || tree.Validate() is not null)
+                continue;
+            foreach (var file in tree.Files)
+            {
+                sent.UnionWith(file.Chunks);
+                sent.Add(ProjectPath.Join(source.Path, file.Path));
+            }
+        }
+
         return delivered.Files.Any(file =>
             !file.IsTracked
             && !sent.Contains(ProjectPath.Join(root ?? "", file.Path))

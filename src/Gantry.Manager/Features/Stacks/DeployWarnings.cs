@@ -74,40 +74,53 @@ internal static class DeployWarnings
         !change.StartsEmpty
         && (change.Replacement?.Type != MountType.Project || ProjectVolumeName.Parse(change.Source) is null);
 
-    private static IEnumerable<string> FindIngressPortWarnings(Snapshot state, StackSpec stack) =>
-        from port in CrossStackReferenceFinder.FindIngressPorts(state, stack)
-        select $"{port.Description}. Their requests will go to this stack. To share the port, give the service a route with x-gantry.ingress instead.";
+    private static IEnumerable<string> FindIngressPortWarnings(Snapshot state, StackSpec stack)
+    {
+        foreach (var port in CrossStackReferenceFinder.FindIngressPorts(state, stack))
+            yield return $"{port.Description}. Their requests will go to this stack. To share the port, give the service a route with x-gantry.ingress instead.";
+    }
 
-    private static IEnumerable<string> FindBypassedRoutes(StackSpec stack) =>
-        from service in stack.Services
-        where stack.Services.Any(other => other.Ingress.Count > 0)
-        from port in service.GetAllPorts()
-        where port is { Protocol: "tcp", Published: 80 or 443 }
-        select $"Service '{service.Name}' publishes port {port.Published}, so requests to that port bypass the ingress and the routes of this stack. Remove it from 'ports', unless the ingress has other ports.";
+    private static IEnumerable<string> FindBypassedRoutes(StackSpec stack)
+    {
+        if (stack.Services.All(service => service.Ingress.Count == 0))
+            yield break;
+        foreach (var service in stack.Services)
+        {
+            foreach (var port in service.GetAllPorts().Where(port => port is { Protocol: "tcp", Published: 80 or 443 }))
+                yield return $"Service '{service.Name}' publishes port {port.Published}, so requests to that port bypass the ingress and the routes of this stack. Remove it from 'ports', unless the ingress has other ports.";
+        }
+    }
 
-    private static IEnumerable<string> FindUnusedLimits(StackSpec stack) =>
-        from service in stack.Services
-        where
-            service
-                is { Release.MaxErrorRate: < 1 }
-                    and ({ Ingress.Count: 0 } or { Update.FailureAction: UpdateFailureAction.Continue })
-        select $"Service '{service.Name}': max_error_rate has no effect without a route of the ingress, or with failure_action: continue.";
+    private static IEnumerable<string> FindUnusedLimits(StackSpec stack)
+    {
+        foreach (var service in stack.Services.Where(service => service.Release?.MaxErrorRate < 1))
+        {
+            var ignoresFailures = service.Update?.FailureAction == UpdateFailureAction.Continue;
+            if (service.Ingress.Count == 0 || ignoresFailures)
+                yield return $"Service '{service.Name}': max_error_rate has no effect without a route of the ingress, or with failure_action: continue.";
+        }
+    }
 
-    private static IEnumerable<string> FindStandbyWarnings(DeclaredStack stack) =>
-        from service in stack.Services
-        where service.FileSpec.Standby is not null && stack.State.GetMembers().Count < MinManagersForFailover
-        from manager in stack.State.Nodes.Where(node => MayHaveDataOnManager(stack.State, service, node)).Take(1)
-        select $"The standby copy of {service.FullName} cannot take over if its data is on node {manager.Name} and that node fails, because a failover needs that manager. "
-            + "Keep the data on a worker with the constraint node.role == worker, or run three managers.";
+    private static IEnumerable<string> FindStandbyWarnings(DeclaredStack stack)
+    {
+        if (stack.State.GetMembers().Count >= MinManagersForFailover)
+            yield break;
+        foreach (var service in stack.Services.Where(service => service.FileSpec.Standby is not null))
+        {
+            var manager = stack.State.Nodes.FirstOrDefault(node => MayHaveDataOnManager(stack.State, service, node));
+            if (manager is not null)
+                yield return $"The standby copy of {service.FullName} cannot take over if its data is on node {manager.Name} and that node fails, because a failover needs that manager. "
+                    + "Keep the data on a worker with the constraint node.role == worker, or run three managers.";
+        }
+    }
 
     private static bool MayHaveDataOnManager(Snapshot state, Service service, Node node)
     {
+        if (!node.IsManager || node.HasNoWorker)
+            return false;
         var homes = state.GetUses(service).SelectMany(use => use.Volume.Homes).ToList();
-        return node is { IsManager: true, HasNoWorker: false }
-            && (
-                homes.Count > 0
-                    ? homes.Exists(home => home.Node == node.Id)
-                    : new LoadIndependentNodeRequirements(service.FileSpec.Placement).MeetsConstraints(node)
-            );
+        if (homes.Count > 0)
+            return homes.Exists(home => home.Node == node.Id);
+        return new LoadIndependentNodeRequirements(service.FileSpec.Placement).MeetsConstraints(node);
     }
 }

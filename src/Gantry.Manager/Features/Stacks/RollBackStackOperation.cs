@@ -7,6 +7,7 @@ using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
+using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
@@ -66,7 +67,8 @@ internal sealed class RollBackStackOperation(
     /// <summary>Undoes what the two revisions differ in. A variable that was stored since, and that no deploy has used, stays.</summary>
     private void RestoreVariables(ChangeContext context, string name)
     {
-        var (before, after) = (context.Tx.Base, context.Tx.State);
+        var before = context.Tx.Base;
+        var after = context.Tx.State;
         if (after.GetEnvironment(name).Version == 0)
             return;
 
@@ -96,13 +98,13 @@ internal sealed class RollBackStackOperation(
         Caller caller
     )
     {
-        var (name, revision, runsJobs, volumesWithData) = request;
+        var name = request.Stack;
         var state = context.Tx.State;
         if (state.FindStack(name) is not { IsRemoved: false } stack)
             return NotFoundErrors.CreateForStack(name);
         if (condition.Check(name, stack) is { } conflict)
             return new StackChangeOutcome.PreconditionFailed(conflict);
-        if ((revision ?? FindLastGoodRevision(state, stack)) is not { } number)
+        if ((request.Revision ?? FindLastGoodRevision(state, stack)) is not { } number)
             return new StackChangeOutcome.Rejected(
                 $"Stack '{name}' has no earlier revision that was deployed successfully. List its revisions with 'gantry stack history {name}'."
             );
@@ -113,17 +115,16 @@ internal sealed class RollBackStackOperation(
         if (number == stack.Revision)
             return context.ReportUnchanged(name, service: null, $"Stack '{name}' is already at revision {number}.");
 
-        earlier = KeepData(state, earlier, volumesWithData);
+        earlier = KeepData(state, earlier, request.VolumesWithData);
         var spec = new StackSpec(name, earlier.Services, earlier.Networks, earlier.Volumes);
         if (caller.CheckDeploy(state, spec) is { } forbidden)
             return forbidden;
-        if (
-            checks
-                .Validate(state, spec, hidesOwners: caller.Stack is not null)
-                .Concat(FindMissingSecrets(state, spec))
-                .ToList() is
-            { Count: > 0 } problems
-        )
+        List<string> problems =
+        [
+            .. checks.Validate(state, spec, hidesOwners: caller.Stack is not null),
+            .. FindMissingSecrets(state, spec),
+        ];
+        if (problems.Count > 0)
             return StackChangeOutcome.Rejected.FromProblems(problems);
 
         var to = stack.Revision + 1;
@@ -134,7 +135,7 @@ internal sealed class RollBackStackOperation(
                 CreatedAt = context.Now,
                 CreatedBy = context.Actor.Name,
                 RollbackTo = number,
-                RunsJobs = runsJobs,
+                RunsJobs = request.RunsJobs,
             }
         );
         context.Tx.Put(
@@ -167,7 +168,7 @@ internal sealed class RollBackStackOperation(
             [
                 .. pause,
                 .. CopyRules.FindStartWarnings(state, spec.Name),
-                .. runsJobs ? [] : DescribeSkippedJobs(state, earlier),
+                .. request.RunsJobs ? [] : DescribeSkippedJobs(state, earlier),
                 .. DescribeDowngrades(state, spec),
                 .. VolumeSwitchFinder
                     .Find(DeclaredStack.Read(state, name), DeclaredStack.Read(context.Tx.State, name))
@@ -191,54 +192,68 @@ internal sealed class RollBackStackOperation(
         };
     }
 
-    private static IEnumerable<string> DescribeDowngrades(Snapshot state, StackSpec target) =>
-        from spec in target.Services
-        let service = state.FindService(target.Name, spec.Name)
-        where service is { IsRemoved: false, Spec.Mode.IsJob: false }
-        let storage = WritableStorage.FindUpgraded(spec.Container, service)
-        where storage is not null
-        select $"{service.FullName} returns to image {spec.Container.Image}, which may not be able to read what the "
-            + $"newer image wrote to {storage}.";
+    private static IEnumerable<string> DescribeDowngrades(Snapshot state, StackSpec target)
+    {
+        foreach (var spec in target.Services)
+        {
+            var service = state.FindService(target.Name, spec.Name);
+            if (service is not { IsRemoved: false, Spec.Mode.IsJob: false })
+                continue;
+            if (WritableStorage.FindUpgraded(spec.Container, service) is { } storage)
+                yield return $"{service.FullName} returns to image {spec.Container.Image}, which may not be able to read what the "
+                    + $"newer image wrote to {storage}.";
+        }
+    }
 
     private static IEnumerable<string> DescribeSkippedJobs(Snapshot state, StackRevision target)
     {
         var awaited = OneTimeJobs.FindAwaited(target.Services);
-        var skipped = target.Services.Where(spec =>
-            OneTimeJobs.Contains(spec, awaited)
-            && (
-                state.FindService(target.Stack, spec.Name) is not { } job
-                || CanonicalJson.ComputeHash(job.Container)
-                    != CanonicalJson.ComputeHash(spec.Container with { Generation = job.Generation })
-            )
-        );
-        if (string.Join(", ", skipped.Select(s => s.Name)) is { Length: > 0 } names)
-            yield return $"The rollback does not run {names}. To run the jobs of that revision: gantry stack rollback {target.Stack} {target.Number} --run-jobs";
+        var skipped = target
+            .Services.Where(spec => OneTimeJobs.Contains(spec, awaited) && !IsDeployed(state, target.Stack, spec))
+            .Select(spec => spec.Name)
+            .ToList();
+        if (skipped.Count > 0)
+            yield return $"The rollback does not run {string.Join(", ", skipped)}. To run the jobs of that revision: gantry stack rollback {target.Stack} {target.Number} --run-jobs";
+    }
+
+    private static bool IsDeployed(Snapshot state, string stack, ServiceSpec spec)
+    {
+        var job = state.FindService(stack, spec.Name);
+        if (job is null)
+            return false;
+        var wanted = spec.Container with { Generation = job.Generation };
+        return CanonicalJson.ComputeHash(job.Container) == CanonicalJson.ComputeHash(wanted);
     }
 
     private static int? FindLastGoodRevision(Snapshot state, Stack stack) =>
         state
             .GetDeployments(stack.Name)
-            .Where(d =>
-                d
-                    is {
-                        State: DeploymentState.Succeeded,
-                        Service: null,
-                        Kind: DeploymentTrigger.Deploy or DeploymentTrigger.Rollback
-                    }
-            )
-            .Where(d => d.CreatedAt >= stack.CreatedAt)
-            .Select(d => (int?)d.ToRevision)
+            .Where(deployment => HasReleasedStack(deployment) && deployment.CreatedAt >= stack.CreatedAt)
+            .Select(deployment => (int?)deployment.ToRevision)
             .Append(stack.LastWorkingRevision)
             .Where(number => number < stack.Revision && state.FindStackRevision(stack.Name, number.Value) is not null)
             .Max();
 
+    private static bool HasReleasedStack(Deployment deployment) =>
+        deployment.State == DeploymentState.Succeeded
+        && deployment.Service is null
+        && deployment.Kind is DeploymentTrigger.Deploy or DeploymentTrigger.Rollback;
+
     // Ten versions of each secret are kept, as for revisions, but a secret may have changed more often than the stack.
     private static IEnumerable<string> FindMissingSecrets(Snapshot state, StackSpec spec) =>
-        from service in spec.Services
-        from kind in new[] { Model.Secrets.SecretKind.Secret, Model.Secrets.SecretKind.Config }
-        from grant in service.Container.GetGrants(kind)
-        where state.FindSecret(kind, grant.Source, grant.Version) is null
-        select $"Service '{service.Name}': version {grant.Version} of the {Model.Secrets.SecretKindNames.Format(kind)} {grant.Source} is no longer stored. Deploy the stack from its compose files instead.";
+        spec.Services.SelectMany(service =>
+            FindMissingVersions(state, service, SecretKind.Secret)
+                .Concat(FindMissingVersions(state, service, SecretKind.Config))
+        );
+
+    private static IEnumerable<string> FindMissingVersions(Snapshot state, ServiceSpec service, SecretKind kind)
+    {
+        foreach (var grant in service.Container.GetGrants(kind))
+        {
+            if (state.FindSecret(kind, grant.Source, grant.Version) is null)
+                yield return $"Service '{service.Name}': version {grant.Version} of the {SecretKindNames.Format(kind)} {grant.Source} is no longer stored. Deploy the stack from its compose files instead.";
+        }
+    }
 
     /// <summary>A rollback, with what the nodes have reported for it.</summary>
     /// <param name="VolumesWithData">The volumes of relative mounts that a container may have changed.</param>
