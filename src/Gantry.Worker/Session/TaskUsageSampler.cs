@@ -32,42 +32,56 @@ internal sealed class TaskUsageSampler(
     public IReadOnlyList<TaskResourceUsage> Read(string node)
     {
         var samples = SampleIfDue();
-        return
-        [
-            .. from runner in getRunners()
-            let container = runner.Container
-            where container is { Phase: ContainerPhase.Running }
-            let usage = reader.Read(container.Pid, container.Id)
-            where usage is not null
-            let sample = samples.GetValueOrDefault(container.Id) ?? ReadUsage(container)
-            where sample is not null
-            select new TaskResourceUsage(
-                runner.Id.ToString(),
-                node,
-                sample.CpuShare,
-                usage.Value.MemoryBytes ?? 0,
-                usage.Value.MemoryLimitBytes ?? 0,
-                usage.Value.Pids ?? 0
-            )
-            {
-                Io = sample.Io,
-            },
-        ];
+        var usages = new List<TaskResourceUsage>();
+        foreach (var runner in getRunners())
+        {
+            if (runner.Container is not { Phase: ContainerPhase.Running } container)
+                continue;
+            if (reader.Read(container.Pid, container.Id) is not { } usage)
+                continue;
+            var sample = samples.GetValueOrDefault(container.Id) ?? ReadUsage(container);
+            if (sample is not null)
+                usages.Add(ToUsage(runner, node, usage, sample));
+        }
+
+        return usages;
     }
 
     /// <summary>Returns each task's latest usage sample, for heartbeats.</summary>
     public IReadOnlyList<TaskCgroupUsage> GetLoads()
     {
         var samples = SampleIfDue();
-        return
-        [
-            .. from runner in getRunners()
-            let container = runner.Container
-            where container is { Phase: ContainerPhase.Running } && samples.ContainsKey(container.Id)
-            let sample = samples[container.Id]
-            select new TaskCgroupUsage(runner.Id, sample.CpuShare, sample.Counters.MemoryBytes) { Io = sample.Io },
-        ];
+        var loads = new List<TaskCgroupUsage>();
+        foreach (var runner in getRunners())
+        {
+            if (runner.Container is not { Phase: ContainerPhase.Running } container)
+                continue;
+            if (samples.TryGetValue(container.Id, out var sample))
+                loads.Add(
+                    new TaskCgroupUsage(runner.Id, sample.CpuShare, sample.Counters.MemoryBytes) { Io = sample.Io }
+                );
+        }
+
+        return loads;
     }
+
+    private static TaskResourceUsage ToUsage(
+        TaskRunner runner,
+        string node,
+        ContainerResourceUsage usage,
+        TaskUsageReading sample
+    ) =>
+        new(
+            runner.Id.ToString(),
+            node,
+            sample.CpuShare,
+            usage.MemoryBytes ?? 0,
+            usage.MemoryLimitBytes ?? 0,
+            usage.Pids ?? 0
+        )
+        {
+            Io = sample.Io,
+        };
 
     private ImmutableDictionary<string, TaskUsageReading> SampleIfDue()
     {
@@ -83,8 +97,10 @@ internal sealed class TaskUsageSampler(
                     next[container.Id] = reading;
             }
 
-            (_previousSamples, _sampledAt) = (_samples, time.GetTimestamp());
-            return _samples = next.ToImmutable();
+            _previousSamples = _samples;
+            _samples = next.ToImmutable();
+            _sampledAt = time.GetTimestamp();
+            return _samples;
         }
     }
 
@@ -94,16 +110,11 @@ internal sealed class TaskUsageSampler(
         if (reader.ReadCounters(container.Pid, container.Id, !container.SharesNetwork) is not { } counters)
             return null;
         var at = time.GetTimestamp();
-        var earlier =
-            _previousSamples.TryGetValue(container.Id, out var previous)
-            && time.GetElapsedTime(previous.At, at) <= MaxWindow
-                ? previous
-                : _samples.GetValueOrDefault(container.Id);
+        var earlier = FindEarlierSample(container.Id, at);
 
         // The first sample reports the average since the container started.
-        var (baseline, elapsed) = earlier is not null
-            ? (earlier.Counters, time.GetElapsedTime(earlier.At, at))
-            : (default, container.StartedAt is { } started ? time.GetUtcNow() - started : TimeSpan.Zero);
+        var baseline = earlier?.Counters ?? default;
+        var elapsed = earlier is null ? GetAge(container) : time.GetElapsedTime(earlier.At, at);
         return new TaskUsageReading(
             counters,
             at,
@@ -111,6 +122,19 @@ internal sealed class TaskUsageSampler(
             counters.Io.Subtract(baseline.Io).ToRates(elapsed)
         );
     }
+
+    private TaskUsageReading? FindEarlierSample(string container, long at)
+    {
+        if (
+            _previousSamples.TryGetValue(container, out var previous)
+            && time.GetElapsedTime(previous.At, at) <= MaxWindow
+        )
+            return previous;
+        return _samples.GetValueOrDefault(container);
+    }
+
+    private TimeSpan GetAge(ObservedTaskContainer container) =>
+        container.StartedAt is { } started ? time.GetUtcNow() - started : TimeSpan.Zero;
 
     private static double ToCpuShare(long nanos, TimeSpan elapsed) =>
         elapsed > TimeSpan.Zero ? Math.Max(0, nanos / elapsed.TotalNanoseconds) : 0;

@@ -13,48 +13,73 @@ internal static class ImageItemMapper
     /// <summary>The images that services run, then the others in the cluster's registry, then the others that nodes have.</summary>
     public static IEnumerable<ImageItem> GetAll(Snapshot state)
     {
-        var onNodes = (
-            from inventory in state.Images
-            let node = state.Find(inventory.NodeId)
-            where node is not null
-            from image in inventory.Images
-            select (node.Name, Image: image)
-        ).ToList();
-        var used = GetUsedImages(state)
-            .Select(i =>
-                state.FindRegistryImage(i.Identity ?? i.Reference) is { } manifest
-                    ? WithRegistry(state, i, manifest, onNodes)
-                    : WithNodes(
-                        i,
-                        onNodes.FindAll(n => n.Image.Is(ImageReferenceParser.ToFamiliarName(i.Identity ?? i.Reference)))
-                    )
-            )
-            .ToList();
-        var stored =
-            from manifest in state.GetAll<RegistryManifest>()
-            from name in manifest.GetNames()
-            where
-                !used.Exists(u =>
-                    ImageReferenceParser.WithTag(u.Reference) == name
-                    && state.FindRegistryImage(u.Identity ?? name) == manifest
-                )
-            orderby name
-            select WithRegistry(
-                state,
-                new ImageItem(name, manifest.GetIdentity(), IsLocal: false, []),
-                manifest,
-                onNodes
-            );
-        var others =
-            from onNode in onNodes
-            from tag in onNode.Image.Tags
-            where !ClusterRegistry.Contains(tag)
-            group onNode by (tag, onNode.Image.Id) into same
-            let image = same.First().Image
-            where !used.Exists(u => image.Is(ImageReferenceParser.ToFamiliarName(u.Identity ?? u.Reference)))
-            orderby same.Key
-            select WithNodes(new ImageItem(same.Key.tag, image.Identity, image.Digests.Count == 0, []), [.. same]);
-        return used.Concat(stored).Concat(others);
+        var onNodes = ListOnNodes(state);
+        var used = GetUsedImages(state).Select(item => WithLocations(state, item, onNodes)).ToList();
+        return used.Concat(ListUnusedInRegistry(state, used, onNodes)).Concat(ListUnusedOnNodes(used, onNodes));
+    }
+
+    private static List<ImageOnNode> ListOnNodes(Snapshot state)
+    {
+        var onNodes = new List<ImageOnNode>();
+        foreach (var inventory in state.Images)
+        {
+            if (state.Find(inventory.NodeId) is { } node)
+                onNodes.AddRange(inventory.Images.Select(image => new ImageOnNode(node.Name, image)));
+        }
+
+        return onNodes;
+    }
+
+    private static IEnumerable<ImageItem> ListUnusedInRegistry(
+        Snapshot state,
+        List<ImageItem> used,
+        List<ImageOnNode> onNodes
+    )
+    {
+        var items = new List<ImageItem>();
+        foreach (var manifest in state.GetAll<RegistryManifest>())
+        {
+            foreach (var name in manifest.GetNames())
+            {
+                var isUsed = used.Exists(item =>
+                    ImageReferenceParser.WithTag(item.Reference) == name
+                    && state.FindRegistryImage(item.Identity ?? name) == manifest
+                );
+                if (isUsed)
+                    continue;
+                var unused = new ImageItem(name, manifest.GetIdentity(), IsLocal: false, []);
+                items.Add(WithRegistry(state, unused, manifest, onNodes));
+            }
+        }
+
+        return items.OrderBy(item => item.Reference);
+    }
+
+    private static IEnumerable<ImageItem> ListUnusedOnNodes(List<ImageItem> used, List<ImageOnNode> onNodes)
+    {
+        var byTag = onNodes
+            .SelectMany(onNode => onNode.Image.Tags, (onNode, tag) => (OnNode: onNode, Tag: tag))
+            .Where(tagged => !ClusterRegistry.Contains(tagged.Tag))
+            .GroupBy(tagged => (tagged.Tag, tagged.OnNode.Image.Id), tagged => tagged.OnNode)
+            .OrderBy(copies => copies.Key);
+        foreach (var copies in byTag)
+        {
+            var image = copies.First().Image;
+            if (used.Exists(item => Matches(image, item)))
+                continue;
+            var unused = new ImageItem(copies.Key.Tag, image.Identity, IsLocal: image.Digests.Count == 0, []);
+            yield return WithNodes(unused, [.. copies]);
+        }
+    }
+
+    private static bool Matches(NodeImage image, ImageItem item) =>
+        image.Is(ImageReferenceParser.ToFamiliarName(item.Identity ?? item.Reference));
+
+    private static ImageItem WithLocations(Snapshot state, ImageItem item, List<ImageOnNode> onNodes)
+    {
+        if (state.FindRegistryImage(item.Identity ?? item.Reference) is { } manifest)
+            return WithRegistry(state, item, manifest, onNodes);
+        return WithNodes(item, onNodes.FindAll(onNode => Matches(onNode.Image, item)));
     }
 
     // Depending on its image store, an engine uses the digest of the configuration or of the manifest as the ID.
@@ -62,7 +87,7 @@ internal static class ImageItemMapper
         Snapshot state,
         ImageItem item,
         RegistryManifest manifest,
-        List<(string Name, NodeImage Image)> onNodes
+        List<ImageOnNode> onNodes
     )
     {
         var ids = state.Expand(manifest).SelectMany(m => m.GetImageIds().Append(m.Descriptor.Digest)).ToList();
@@ -74,38 +99,43 @@ internal static class ImageItemMapper
         };
     }
 
-    private static ImageItem WithNodes(ImageItem item, List<(string Name, NodeImage Image)> onNodes) =>
+    private static ImageItem WithNodes(ImageItem item, List<ImageOnNode> onNodes) =>
         item with
         {
             Bytes = onNodes.Count > 0 ? onNodes[0].Image.Bytes : 0,
-            Nodes = [.. onNodes.Select(n => n.Name).Distinct().Order(StringComparer.Ordinal)],
+            Nodes = [.. onNodes.Select(n => n.Node).Distinct().Order(StringComparer.Ordinal)],
         };
 
-    // A service that has not run yet, such as a scheduled job, is listed with the others of its tag, if they agree.
     private static IEnumerable<ImageItem> GetUsedImages(Snapshot state) =>
-        from service in state.Services
-        where !service.IsRemoved
-        group (Service: service, Revision: state.FindRevision(service.Id, service.Revision)) by service
-            .Spec
-            .Container
-            .Image into ofTag
-        let known = ofTag
-            .Where(u => !u.Service.FileSpec.ImageByName)
-            .Select(u => u.Revision?.ImageIdentity)
-            .OfType<string>()
-            .Distinct()
-            .ToList()
-        from user in ofTag
-        let identity = user.Service.FileSpec.ImageByName
-            ? null
-            : user.Revision?.ImageIdentity ?? (known is [var only] ? only : null)
-        group (service: user.Service, revision: user.Revision) by (Image: ofTag.Key, identity) into image
-        orderby image.Key.Image, image.Key.identity
-        select new ImageItem(
-            image.Key.Image,
-            image.Key.identity,
-            image.Key.identity is not null
-                && image.Any(i => i.revision is { IsLocalImage: true } or { Container.BuiltImage: not null }),
-            [.. image.Select(i => i.service.FullName).Order(StringComparer.Ordinal)]
-        );
+        state
+            .Services.Where(service => !service.IsRemoved)
+            .Select(service => new ImageUser(service, state.FindRevision(service.Id, service.Revision)))
+            .GroupBy(user => user.Service.Spec.Container.Image)
+            .SelectMany(users => ListVersions(users.Key, [.. users]))
+            .OrderBy(item => item.Reference)
+            .ThenBy(item => item.Identity);
+
+    private static IEnumerable<ImageItem> ListVersions(string tag, List<ImageUser> users)
+    {
+        // A service that has not run yet, such as a scheduled job, is listed with the others of its tag, if they agree.
+        var known = users.Select(user => user.GetIdentity(fallback: null)).OfType<string>().Distinct().ToList();
+        var common = known.Count == 1 ? known[0] : null;
+        foreach (var version in users.GroupBy(user => user.GetIdentity(common)))
+        {
+            var isLocal = version.Key is not null && version.Any(user => user.HasLocalImage);
+            var names = version.Select(user => user.Service.FullName).Order(StringComparer.Ordinal);
+            yield return new ImageItem(tag, version.Key, isLocal, [.. names]);
+        }
+    }
+
+    private sealed record ImageOnNode(string Node, NodeImage Image);
+
+    private sealed record ImageUser(Service Service, ServiceRevision? Revision)
+    {
+        public bool HasLocalImage => Revision is { IsLocalImage: true } or { Container.BuiltImage: not null };
+
+        /// <returns>Null if the service runs whatever has the name on each node.</returns>
+        public string? GetIdentity(string? fallback) =>
+            Service.FileSpec.ImageByName ? null : Revision?.ImageIdentity ?? fallback;
+    }
 }

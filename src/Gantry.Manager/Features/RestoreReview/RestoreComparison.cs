@@ -57,18 +57,22 @@ internal static class RestoreComparison
 
     // A machine that has joined again has a new ID, but the same address.
     private static IEnumerable<InventoryPeer> FindUnknownNodes(List<Node> nodes) =>
-        from peer in nodes.SelectMany(node => node.Inventory?.Peers ?? []).DistinctBy(peer => peer.Id)
-        where !nodes.Exists(node => node.Id == peer.Id || node.Address == peer.Address)
-        select peer;
+        nodes
+            .SelectMany(node => node.Inventory?.Peers ?? [])
+            .DistinctBy(peer => peer.Id)
+            .Where(peer => !nodes.Exists(node => node.Id == peer.Id || node.Address == peer.Address));
 
-    private static IEnumerable<string> DescribeUnknownNodes(List<Node> nodes) =>
-        from peer in FindUnknownNodes(nodes)
-        select $"Node {peer.Name} ({peer.Address}) joined after the backup. Join it again, with a new token: it may have newer data.";
+    private static IEnumerable<string> DescribeUnknownNodes(List<Node> nodes)
+    {
+        foreach (var peer in FindUnknownNodes(nodes))
+            yield return $"Node {peer.Name} ({peer.Address}) joined after the backup. Join it again, with a new token: it may have newer data.";
+    }
 
     private static IEnumerable<string> DescribeFormerManagers(IReadOnlyList<NodeId> managers, List<Node> nodes)
     {
-        if (nodes.FindAll(node => managers.Contains(node.Id) && !HasReported(node)) is [_, _, ..] former)
-            yield return $"The former managers {string.Join(", ", former.Select(node => node.Name))} have not reported. Start them only while they can reach this manager: otherwise they continue the old cluster, and changes made there are lost.";
+        var silent = nodes.FindAll(node => managers.Contains(node.Id) && !HasReported(node));
+        if (silent.Count > 1)
+            yield return $"The former managers {string.Join(", ", silent.Select(node => node.Name))} have not reported. Start them only while they can reach this manager: otherwise they continue the old cluster, and changes made there are lost.";
     }
 
     private static IEnumerable<string> DescribeContainers(Snapshot state, Node node)
@@ -76,51 +80,53 @@ internal static class RestoreComparison
         foreach (var container in FindUnknownContainers(state, node))
             yield return $"Container {container.Name} on {node.Name} is not in the backup, and will be removed. Its volumes are kept.";
 
-        foreach (
-            var task in state
-                .GetTasksOnNode(node.Id)
-                .Where(t => t is { IsLive: true, Run: null } && state.IsOnlyInBackup(t))
-        )
+        var tasks = state.GetTasksOnNode(node.Id).Where(task => task is { IsLive: true, Run: null });
+        foreach (var task in tasks.Where(task => state.IsOnlyInBackup(task)))
             yield return $"Task {TaskSlotQueries.GetName(state, task)} does not run on {node.Name}, and will {DescribeRestart(state, task)}.";
     }
 
-    private static string DescribeRestart(Snapshot state, ServiceTask task) =>
-        state.FindStack(task.Stack) switch
-        {
-            { IsStopped: true } => "stay stopped",
-            { } stack when stack.Revision != stack.AppliedRevision =>
-                $"be replaced by the version that was deployed at {stack.UpdatedAt:u}",
-            _ =>
-                $"be started again with the image {state.FindRevision(task.ServiceId, task.Revision)?.Container.Image}",
-        };
+    private static string DescribeRestart(Snapshot state, ServiceTask task)
+    {
+        var stack = state.FindStack(task.Stack);
+        if (stack is { IsStopped: true })
+            return "stay stopped";
+        if (stack is not null && stack.Revision != stack.AppliedRevision)
+            return $"be replaced by the version that was deployed at {stack.UpdatedAt:u}";
+        return $"be started again with the image {state.FindRevision(task.ServiceId, task.Revision)?.Container.Image}";
+    }
 
-    private static IEnumerable<string> DescribeVolumes(Snapshot state) =>
-        from volume in state.Volumes
-        from home in RestoredVolumeDecision.AdoptNewerCopies(state, volume).Homes.Except(volume.Homes)
-        select $"Volume {volume.Name} has newer data on {state.GetNodeName(home.Node)}, which will be used.";
+    private static IEnumerable<string> DescribeVolumes(Snapshot state)
+    {
+        foreach (var volume in state.Volumes)
+        {
+            var adopted = RestoredVolumeDecision.AdoptNewerCopies(state, volume);
+            foreach (var home in adopted.Homes.Except(volume.Homes))
+                yield return $"Volume {volume.Name} has newer data on {state.GetNodeName(home.Node)}, which will be used.";
+        }
+    }
 
     private static List<string> DescribeMissingBlobs(Snapshot state, ClusterRestore restore, Func<string, bool> hasBlob)
     {
         List<string> missing = [.. DescribeMissingImages(state, hasBlob), .. DescribeMissingFiles(state, hasBlob)];
         if (missing is [] || !restore.IsReadingStorage)
             return missing;
-        return
-        [
-            restore.StorageProblem is { } problem
-                ? $"Images or project files could not be downloaded yet, which is retried every minute. {problem}"
-                : "Images and project files are still being downloaded.",
-        ];
+        if (restore.StorageProblem is { } problem)
+            return [$"Images or project files could not be downloaded yet, which is retried every minute. {problem}"];
+        return ["Images and project files are still being downloaded."];
     }
 
-    private static IEnumerable<string> DescribeMissingImages(Snapshot state, Func<string, bool> hasBlob) =>
-        from service in state.Services
-        where !service.IsRemoved
-        from image in RegistryQueries.GetPinnedImages(
-            service.Container,
-            state.FindRevision(service.Id, service.Revision)?.ImageIdentity
-        )
-        where state.IsIncomplete(image, hasBlob)
-        select $"Image {image} of {service.FullName} is not in the backup. Unless a node still has it, push it again with 'gantry image push', or deploy with --build.";
+    private static IEnumerable<string> DescribeMissingImages(Snapshot state, Func<string, bool> hasBlob)
+    {
+        foreach (var service in state.Services.Where(service => !service.IsRemoved))
+        {
+            var identity = state.FindRevision(service.Id, service.Revision)?.ImageIdentity;
+            foreach (var image in RegistryQueries.GetPinnedImages(service.Container, identity))
+            {
+                if (state.IsIncomplete(image, hasBlob))
+                    yield return $"Image {image} of {service.FullName} is not in the backup. Unless a node still has it, push it again with 'gantry image push', or deploy with --build.";
+            }
+        }
+    }
 
     private static IEnumerable<string> DescribeMissingFiles(Snapshot state, Func<string, bool> hasBlob) =>
         state

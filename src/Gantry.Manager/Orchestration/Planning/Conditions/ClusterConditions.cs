@@ -103,14 +103,24 @@ internal static class ClusterConditions
             new(Condition.OfCluster, Condition.OfCluster, type, reason, message, fix) { Since = since };
     }
 
-    private static IEnumerable<Condition> DeriveForManagers(Snapshot state, ManagerObservations seen) =>
-        from manager in seen.Managers
-        where
-            manager is { Role: ManagerItem.Leader or ManagerItem.Follower } and not { IsReachable: true, Problem: null }
-        let node = state.FindNode(manager.Node)!
+    private static IEnumerable<Condition> DeriveForManagers(Snapshot state, ManagerObservations seen)
+    {
+        foreach (var manager in seen.Managers)
+        {
+            var isVoter = manager.Role is ManagerItem.Leader or ManagerItem.Follower;
+            var isHealthy = manager.IsReachable && manager.Problem is null;
+            if (isVoter && !isHealthy)
+                yield return DescribeUnhealthyManager(state, seen, manager);
+        }
+    }
+
+    private static Condition DescribeUnhealthyManager(Snapshot state, ManagerObservations seen, ManagerItem manager)
+    {
+        var node = state.FindNode(manager.Node)!;
+
         // Without a worker, nothing else tells that its machine is down.
-        let isDown = !manager.IsReachable && node.HasNoWorker
-        select new Condition(
+        var isDown = !manager.IsReachable && node.HasNoWorker;
+        return new Condition(
             Condition.OfManager,
             manager.Node,
             isDown ? ConditionType.NodeDown : ConditionType.ManagerUnhealthy,
@@ -121,27 +131,35 @@ internal static class ClusterConditions
         {
             Since = seen.FindUnhealthySince(node.Id),
         };
+    }
 
     // A worker reports only the disk of its engine.
-    private static IEnumerable<Condition> DeriveForManagerDisks(Snapshot state, ManagerObservations seen) =>
-        from manager in seen.Managers
-        let node = state.FindNode(manager.Node)!
-        let share = seen.FindDiskShare(node.Id)
-        where share >= NodeDiskPressureDetector.FillingShare && !NodeDiskPressureDetector.IsFilling(node)
-        select new Condition(
-            Condition.OfManager,
-            manager.Node,
-            ConditionType.DiskFilling,
-            ConditionReason.DiskUsageHigh,
-            $"The disk of its data directory is {share * 100:0} % full. When it is full, this manager cannot save changes.",
-            "Free some space there. To see what the cluster keeps: gantry backup ls; gantry image ls"
-        );
+    private static IEnumerable<Condition> DeriveForManagerDisks(Snapshot state, ManagerObservations seen)
+    {
+        foreach (var manager in seen.Managers)
+        {
+            var node = state.FindNode(manager.Node)!;
+            var share = seen.FindDiskShare(node.Id);
+            var isFilling = share >= NodeDiskPressureDetector.FillingShare;
+            if (!isFilling || NodeDiskPressureDetector.IsFilling(node))
+                continue;
+            yield return new Condition(
+                Condition.OfManager,
+                manager.Node,
+                ConditionType.DiskFilling,
+                ConditionReason.DiskUsageHigh,
+                $"The disk of its data directory is {share * 100:0} % full. When it is full, this manager cannot save changes.",
+                "Free some space there. To see what the cluster keeps: gantry backup ls; gantry image ls"
+            );
+        }
+    }
 
     private static IEnumerable<Condition> DeriveForManagerOptions(Snapshot state, ManagerObservations seen)
     {
         foreach (var name in seen.Managers.Select(manager => manager.Node))
         {
-            if (seen.FindOtherOptions(state.FindNode(name)!.Id) is [_, ..] others)
+            var others = seen.FindOtherOptions(state.FindNode(name)!.Id);
+            if (others.Count > 0)
                 yield return new Condition(
                     Condition.OfManager,
                     name,
@@ -153,22 +171,26 @@ internal static class ClusterConditions
         }
     }
 
-    private static IEnumerable<Condition> DeriveForStacks(Snapshot state) =>
-        from stack in state.Stacks
-        let failure = stack.Failure
-        where failure is not null
-        select new Condition(
-            Condition.OfStack,
-            stack.Name,
-            ConditionType.ReconcileFailed,
-            ConditionReason.Failed,
-            failure.Message,
-            "Deploy the stack without its last change, or remove it. Please report this bug with the manager's log."
-        )
+    private static IEnumerable<Condition> DeriveForStacks(Snapshot state)
+    {
+        foreach (var stack in state.Stacks)
         {
-            Stack = stack.Name,
-            Since = failure.Since,
-        };
+            if (stack.Failure is not { } failure)
+                continue;
+            yield return new Condition(
+                Condition.OfStack,
+                stack.Name,
+                ConditionType.ReconcileFailed,
+                ConditionReason.Failed,
+                failure.Message,
+                "Deploy the stack without its last change, or remove it. Please report this bug with the manager's log."
+            )
+            {
+                Stack = stack.Name,
+                Since = failure.Since,
+            };
+        }
+    }
 }
 
 /// <summary>What a manager knows beside the store.</summary>
