@@ -323,6 +323,9 @@ internal static class WorkerServices
                 );
             })
             .AddSingleton(provider => CreateDisconnectMonitor(provider, options))
+            .AddSingleton<NodeStatusReporter>()
+            .AddSingleton<AssignedVolumeRemover>()
+            .AddSingleton<AssignmentApplier>()
             .AddSingleton<WorkerSession>();
 
     private static ManagerDisconnectMonitor CreateDisconnectMonitor(IServiceProvider provider, WorkerOptions options)

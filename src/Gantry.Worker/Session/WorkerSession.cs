@@ -1,11 +1,5 @@
 using Gantry.Host.Processes;
-using Gantry.Model.Ingress;
-using Gantry.Model.Threading;
 using Gantry.Wire;
-using Gantry.Worker.Docker;
-using Gantry.Worker.Ingress;
-using Gantry.Worker.Networking;
-using Gantry.Worker.Networking.Mesh;
 using Gantry.Worker.StateFiles;
 using Gantry.Worker.Tasks;
 using Microsoft.Extensions.Hosting;
@@ -21,16 +15,12 @@ internal sealed partial class WorkerSession(
     IManagerClient managerClient,
     WorkerIdentity identity,
     TaskRunnerContext context,
-    NodeTaskReconciler tasks,
-    ServiceDiscoveryReconciler discovery,
-    MeshReconciler mesh,
-    IngressProcessSupervisor ingress,
-    ImageGarbageCollector images,
+    AssignmentApplier applier,
+    AssignedVolumeRemover volumeRemover,
     NodeStatusCollector statusCollector,
+    NodeStatusReporter reporter,
     NodeCommandServer commands,
-    ManagerContactTracker contact,
     WorkerStateFiles stateFiles,
-    SavedSecretStore secrets,
     TimeProvider time,
     ILogger<WorkerSession> log
 ) : BackgroundService
@@ -46,20 +36,7 @@ internal sealed partial class WorkerSession(
     /// </summary>
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
 
-    private readonly ChangeSignal _removalsAssigned = new();
-    private readonly NodeStatusReporter _reporter = new(
-        managerClient,
-        identity,
-        context,
-        discovery,
-        mesh,
-        ingress,
-        statusCollector,
-        stateFiles,
-        time
-    );
     private readonly AssignmentCodec _codec = new();
-    private IReadOnlyList<string> _volumesToRemove = [];
     private long _term;
     private long _version;
 
@@ -97,9 +74,12 @@ internal sealed partial class WorkerSession(
                 var helloResponse = await managerClient.RegisterAsync(hello, stoppingToken);
                 if (properties.Addresses is [_, ..])
                     stateFiles.SaveAddresses(properties.Addresses);
-                (_term, _earlierVersions, _version) = (helloResponse.Term, _earlierVersions + _version, 0);
-                (_reporter.SendsInventory, _volumesToRemove) = (false, []);
-                contact.HeartbeatEvery =
+                _term = helloResponse.Term;
+                _earlierVersions += _version;
+                _version = 0;
+                reporter.SendsInventory = false;
+                volumeRemover.Assign([]);
+                context.Contact.HeartbeatEvery =
                     helloResponse.HeartbeatEvery > TimeSpan.Zero
                         ? helloResponse.HeartbeatEvery
                         : ManagerContactTracker.DefaultHeartbeatInterval;
@@ -109,8 +89,8 @@ internal sealed partial class WorkerSession(
             catch (WorkerConnectionException ex)
             {
                 LogLost(ex.Message);
-                contact.RecordFailure(ex);
-                await HandleRefusalAsync(ex, stoppingToken);
+                context.Contact.RecordFailure(ex);
+                await applier.HandleRefusalAsync(ex, _term, stoppingToken);
                 delay = ex.IsRefused ? RefusedDelay : ReconnectDelay;
             }
             catch (OperationCanceledException) when (!stoppingToken.IsCancellationRequested)
@@ -127,19 +107,6 @@ internal sealed partial class WorkerSession(
         }
     }
 
-    private async Task HandleRefusalAsync(WorkerConnectionException failure, CancellationToken ct)
-    {
-        // WireGuard sends a node's traffic to whichever machine last used its key.
-        if (failure.IsClone)
-            await mesh.FollowAsync(new AssignedMesh(IsEncrypted: false, Nodes: []), ct);
-        if (!failure.IsRevoked)
-            return;
-        var nothing = new Assignments(_term, Version: 0, IsFull: true, Tasks: [], Gone: []);
-        secrets.Follow(nothing);
-        stateFiles.Save(IngressConfig.None);
-        await tasks.PostAsync(new NodeTaskReconcilerMessage.AssignmentsReceived(nothing), ct);
-    }
-
     private async Task RunAsync(CancellationTokenSource session, CancellationToken stopping)
     {
         Dictionary<Task, string> parts = new()
@@ -147,8 +114,8 @@ internal sealed partial class WorkerSession(
             [ReceiveAsync(session.Token)] = "receiving assignments",
             [ReportAsync(session.Token)] = "reporting tasks",
             [RunHeartbeatLoopAsync(session.Token)] = "heartbeats",
-            [_reporter.ReportAsync(session.Token)] = "reporting the node",
-            [_reporter.WatchInventoryAsync(session.Token)] = "watching networks and volumes",
+            [reporter.ReportAsync(session.Token)] = "reporting the node",
+            [reporter.WatchInventoryAsync(session.Token)] = "watching networks and volumes",
             [RemoveVolumesAsync(session.Token)] = "removing volumes",
         };
         var first = await Task.WhenAny(parts.Keys);
@@ -168,19 +135,19 @@ internal sealed partial class WorkerSession(
     {
         await foreach (var message in managerClient.ReceiveAsync(identity.Id, ct))
         {
-            _reporter.SendsInventory = message.WantsInventory ?? _reporter.SendsInventory;
+            reporter.SendsInventory = message.WantsInventory ?? reporter.SendsInventory;
             if (message.StreamId is { } streamId)
                 _ = ServeAsync(streamId, ct);
             if (message.Assignments is { } assignments)
                 await FollowAsync(assignments, ct);
-            _reporter.RecordActivity();
+            reporter.RecordActivity();
         }
     }
 
     private async Task ServeAsync(string streamId, CancellationToken ct)
     {
         await commands.ServeAsync(streamId, ct);
-        _reporter.RecordActivity();
+        reporter.RecordActivity();
     }
 
     private async Task FollowAsync(Assignments assignments, CancellationToken ct)
@@ -196,30 +163,14 @@ internal sealed partial class WorkerSession(
         (_term, _version) = (assignments.Term, assignments.Version);
         stateFiles.Save(context.Followed = new FollowedRevision(identity.Id, assignments.Term, assignments.Revision));
         var overall = _earlierVersions + _version;
-        contact.RecordContact();
+        context.Contact.RecordContact();
         Failpoint.Hit("worker.after-assignment");
 
-        // Apply networks and other requirements before the tasks that need them.
-        if (assignments.Networks is { } networks)
-            context.Networks.Assign(networks);
-        if (assignments.Volumes is { } volumes)
-            context.Volumes.Assign(volumes);
-        images.SetRetainedImages(assignments.ImagesToKeep, assignments.SpareImages);
-        _volumesToRemove = assignments.VolumesToRemove ?? _volumesToRemove;
-        _removalsAssigned.Raise();
-        if (assignments.Ingress is { } routed)
-        {
-            ingress.Follow(routed, overall);
-            stateFiles.Save(routed);
-        }
-
-        secrets.Follow(assignments);
-        await tasks.PostAsync(new NodeTaskReconcilerMessage.AssignmentsReceived(assignments), ct);
-        await mesh.FollowAsync(assignments.Mesh, ct);
+        await applier.ApplyAsync(assignments, overall, ct);
 
         // The next session may have begun, with newer versions.
         if (overall == _earlierVersions + _version)
-            discovery.Follow(assignments with { Version = overall });
+            applier.ApplyRoutes(assignments, overall);
     }
 
     private async Task ReportAsync(CancellationToken ct)
@@ -238,26 +189,20 @@ internal sealed partial class WorkerSession(
 
     private async Task RunHeartbeatLoopAsync(CancellationToken ct)
     {
-        using var timer = new PeriodicTimer(contact.HeartbeatEvery, time);
+        using var timer = new PeriodicTimer(context.Contact.HeartbeatEvery, time);
         var tick = timer.WaitForNextTickAsync(ct).AsTask();
         while (true)
         {
             // Read before the version, so that no change is missed: others may wait for this node.
-            var (applied, routed) = (discovery.AppliedChange, ingress.AppliedChange);
-            var response = await managerClient.SendHeartbeatAsync(
-                identity.Id,
-                new Heartbeat(
-                    _term,
-                    Math.Max(0, ingress.GetAppliedVersion(discovery.AppliedVersion) - _earlierVersions)
-                ),
-                ct
-            );
-            contact.RecordContact();
-            if (tasks.Current.Any(runner => runner.Wanted.StopAfter is not null))
+            var changes = applier.GetAppliedChanges();
+            var applied = Math.Max(0, applier.AppliedVersion - _earlierVersions);
+            var response = await managerClient.SendHeartbeatAsync(identity.Id, new Heartbeat(_term, applied), ct);
+            context.Contact.RecordContact();
+            if (context.Runners.Current.Any(runner => runner.Wanted.StopAfter is not null))
                 await stateFiles.SaveContactAsync(ct);
             if (response.HeartbeatEvery is { } interval && interval > TimeSpan.Zero && interval != timer.Period)
-                contact.HeartbeatEvery = timer.Period = interval;
-            if (await Task.WhenAny(tick, applied, routed) != tick)
+                context.Contact.HeartbeatEvery = timer.Period = interval;
+            if (await Task.WhenAny([tick, .. changes]) != tick)
                 continue;
             if (!await tick)
                 return;
@@ -269,34 +214,12 @@ internal sealed partial class WorkerSession(
     {
         while (true)
         {
-            for (var assigned = _removalsAssigned.Next; _volumesToRemove.Count == 0; assigned = _removalsAssigned.Next)
-                await assigned.WaitAsync(ct);
-            await Task.Delay(ReconnectDelay, time, ct);
-            var removed = new List<string>();
-            foreach (var volume in _volumesToRemove)
-            {
-                if (await TryRemoveAsync(volume, ct))
-                    removed.Add(volume);
-            }
-
+            var removed = await volumeRemover.RemoveNextAsync(ct);
             if (removed.Count > 0)
                 await managerClient.ReportAsync(
                     new TaskStatusReport(identity.Id, _term, []) { RemovedVolumes = removed },
                     ct
                 );
-        }
-    }
-
-    private async Task<bool> TryRemoveAsync(string volume, CancellationToken ct)
-    {
-        try
-        {
-            return await context.Volumes.RemoveAsync(volume, ct);
-        }
-        catch (EngineException ex)
-        {
-            LogVolume(volume, ex.Message);
-            return false;
         }
     }
 
@@ -311,7 +234,4 @@ internal sealed partial class WorkerSession(
 
     [LoggerMessage(LogLevel.Error, "The session with the manager failed; restarting it")]
     private partial void LogBroken(Exception failure);
-
-    [LoggerMessage(LogLevel.Warning, "Could not remove volume {Volume}, retrying: {Reason}")]
-    private partial void LogVolume(string volume, string reason);
 }

@@ -106,22 +106,52 @@ public sealed class WorkerSessionTests : IAsyncDisposable
             NullLogger<IngressProcessSupervisor>.Instance
         );
 
+        var collector = new NodeStatusCollector(
+            _worker.Node,
+            _watch,
+            new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance),
+            () => _busy,
+            () => [],
+            () => [],
+            _worker.Time
+        );
+        var secrets = new SavedSecretStore(
+            _stateFiles.Secrets,
+            (_, _, _, _) => Task.FromResult<SecretValue?>(null),
+            _contact,
+            _worker.Time
+        );
+        var remover = new AssignedVolumeRemover(
+            _worker.Node.Volumes,
+            _worker.Time,
+            NullLogger<AssignedVolumeRemover>.Instance
+        );
         _session = new WorkerSession(
             _link,
             identity,
             _worker.Node,
-            _worker.Tasks,
-            _discovery,
-            _mesh,
-            _ingress,
-            _images,
-            new NodeStatusCollector(
+            new AssignmentApplier(
                 _worker.Node,
-                _watch,
-                new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance),
-                () => _busy,
-                () => [],
-                () => [],
+                _worker.Tasks,
+                _discovery,
+                _mesh,
+                _ingress,
+                _images,
+                remover,
+                secrets,
+                _stateFiles
+            ),
+            remover,
+            collector,
+            new NodeStatusReporter(
+                _link,
+                identity,
+                _worker.Node,
+                _discovery,
+                _mesh,
+                _ingress,
+                collector,
+                _stateFiles,
                 _worker.Time
             ),
             new NodeCommandServer(
@@ -131,14 +161,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
                 refusesOperations: false,
                 NullLogger<NodeCommandServer>.Instance
             ),
-            _contact,
             _stateFiles,
-            new SavedSecretStore(
-                _stateFiles.Secrets,
-                (_, _, _, _) => Task.FromResult<SecretValue?>(null),
-                _contact,
-                _worker.Time
-            ),
             _worker.Time,
             NullLogger<WorkerSession>.Instance
         );
