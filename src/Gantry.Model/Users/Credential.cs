@@ -9,7 +9,7 @@ namespace Gantry.Model.Users;
 /// A session, token or access key that authenticates a user. Except for access keys, only the holder knows the secret.
 /// </summary>
 /// <param name="User">Name of the user.</param>
-/// <param name="Name">A display name: the credential's purpose, or the browser that logged in.</param>
+/// <param name="Name">A display name: what it is for, or the browser that logged in.</param>
 public sealed record Credential(
     CredentialId Id,
     CredentialKind Kind,
@@ -44,7 +44,17 @@ public sealed record Credential(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPollOnly { get; init; }
 
-    /// <summary>Whether a login has created it, so that its holder only has to log in again when it expires.</summary>
+    [JsonIgnore]
+    public CredentialPurpose Purpose =>
+        StoredPurpose == CredentialPurpose.Unrecognized ? GetPurposeOfPreviousBuild() : StoredPurpose;
+
+    /// <summary>Unrecognized if build a920529f stored it.</summary>
+    public CredentialPurpose StoredPurpose { get; init; }
+
+    /// <summary>Null if build a920529f stored it. It then belongs to the account as that build left it.</summary>
+    public CredentialParent? Parent { get; init; }
+
+    /// <summary>What build a920529f reads and writes instead of <see cref="Purpose"/>. It may lead again during an upgrade.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsFromLogin { get; init; }
 
@@ -68,12 +78,20 @@ public sealed record Credential(
 
     bool IEncryptedObject.IsNeededByTasks => false;
 
-    /// <summary>Whether it is valid for a week or less. Such a token was made for one job, and is meant to expire.</summary>
-    public bool IsShortLived() => ExpiresAt - CreatedAt <= TimeSpan.FromDays(7);
+    /// <summary>Returns the purpose of a token or access key that a user creates with this lifetime.</summary>
+    public static CredentialPurpose ChoosePurpose(TimeSpan lifetime) =>
+        lifetime <= TimeSpan.FromDays(7) ? CredentialPurpose.Job : CredentialPurpose.Automation;
 
     IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
         this with
         {
             Secret = ciphertext,
         };
+
+    private CredentialPurpose GetPurposeOfPreviousBuild()
+    {
+        if (Kind == CredentialKind.Session)
+            return CredentialPurpose.BrowserLogin;
+        return IsFromLogin ? CredentialPurpose.CliLogin : ChoosePurpose(ExpiresAt - CreatedAt);
+    }
 }

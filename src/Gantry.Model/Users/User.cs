@@ -29,6 +29,12 @@ public sealed record User(string Name, IReadOnlyList<RoleGrant> Roles, DateTimeO
     /// </summary>
     public string? PasswordHash { get; init; }
 
+    /// <summary>When the password was last replaced, which ends the logins. Null: never.</summary>
+    public DateTimeOffset? PasswordChangedAt { get; init; }
+
+    /// <summary>When an administrator last changed the roles or groups, which ends the logins in browsers. Null: never.</summary>
+    public DateTimeOffset? RolesChangedAt { get; init; }
+
     /// <summary>The secret of the user's one-time passwords, encrypted; null if a password is enough.</summary>
     public IReadOnlyList<byte>? TotpSecret { get; init; }
 

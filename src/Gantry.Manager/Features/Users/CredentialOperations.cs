@@ -160,19 +160,21 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             throw ApiProblemFactory.CreateRefused("Only an access key can be limited to polls.");
         if (LabelValidator.Validate("A token", request.Labels) is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
-        return await AddAsync(user, request, EventType.CredentialCreated, call, ct, locator);
+        return await AddAsync(user, request, Credential.ChoosePurpose(lifetime), call, ct, locator);
     }
 
     /// <summary>Creates a session or token for a user who has been authenticated.</summary>
     /// <param name="name">What the credential is for; null for the user's address.</param>
     /// <param name="lifetime">Null for the default of the kind.</param>
-    /// <exception cref="ApiProblemException">The user has been removed meanwhile.</exception>
+    /// <param name="verified">The account as it was before its password was checked; null for a login without one.</param>
+    /// <exception cref="ApiProblemException">The user has been removed meanwhile, or has got another password.</exception>
     public async ValueTask<(Credential, EncodedCredential)> LogInAsync(
         Actor user,
         CredentialKind kind,
         string? name,
         TimeSpan? lifetime,
-        CancellationToken ct
+        CancellationToken ct,
+        User? verified = null
     )
     {
         lifetime ??=
@@ -182,9 +184,10 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
         return await AddAsync(
             user.Name,
             new CreateCredentialRequest(kind, name ?? $"{user.Address}", LifeSeconds: (int)lifetime.Value.TotalSeconds),
-            EventType.UserLoggedIn,
+            kind == CredentialKind.Session ? CredentialPurpose.BrowserLogin : CredentialPurpose.CliLogin,
             new RequestContext(user),
-            ct
+            ct,
+            verified: verified
         );
     }
 
@@ -230,16 +233,30 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             ct
         );
 
+    private static CredentialParent GetParent(Snapshot state, string name, User? verified)
+    {
+        if (state.FindUser(name) is not { } user)
+            throw ApiProblemFactory.CreateRefused($"User '{name}' not found. List users with 'gantry user ls'.");
+
+        // Checking a password takes long enough for it to be replaced meanwhile.
+        if (verified is not null && verified.PasswordHash != user.PasswordHash)
+            throw ApiProblemFactory.CreateWrongPassword("Wrong user name or password.");
+        return CredentialParent.FromUser(user);
+    }
+
     private ValueTask<(Credential, EncodedCredential)> AddAsync(
         string? owner,
         CreateCredentialRequest request,
-        string type,
+        CredentialPurpose purpose,
         RequestContext call,
         CancellationToken ct,
-        ClusterLocator? locator = null
+        ClusterLocator? locator = null,
+        User? verified = null
     )
     {
-        var (kind, name) = (request.Kind, request.Name);
+        var kind = request.Kind;
+        var name = request.Name;
+        var isLogin = purpose is CredentialPurpose.BrowserLogin or CredentialPurpose.CliLogin;
         var user = owner ?? name;
         var encoded = new EncodedCredential(
             kind,
@@ -254,7 +271,8 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
         {
             Roles = request.Roles ?? [],
             IsPollOnly = request.IsPollOnly,
-            IsFromLogin = type == EventType.UserLoggedIn,
+            StoredPurpose = purpose,
+            IsFromLogin = isLogin,
             Labels = request.Labels ?? ReadOnlyDictionary<string, string>.Empty,
             SecretHash = encoded.ComputeSecretHash(),
             Secret = kind == CredentialKind.AccessKey ? cipher.Seal(Encoding.ASCII.GetBytes(encoded.Secret)) : [],
@@ -264,23 +282,20 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             {
                 if (owner is null)
                     TokenOwnerWriter.Put(tx, created, call.Actor);
-                if (tx.State.FindUser(user) is null)
-                    throw ApiProblemFactory.CreateRefused(
-                        $"User '{user}' not found. List users with 'gantry user ls'."
-                    );
+                var stored = created with { Parent = GetParent(tx.State, user, verified) };
                 foreach (var old in tx.State.Credentials.Where(c => TokenConditions.IsForgotten(c, now)).ToList())
                     tx.Remove(old);
-                tx.Put(created);
+                tx.Put(stored);
                 tx.AddEvent(
                     call.Actor.CreateEvent(
                         now,
-                        type,
-                        type == EventType.UserLoggedIn
+                        isLogin ? EventType.UserLoggedIn : EventType.CredentialCreated,
+                        isLogin
                             ? $"{user} logged in from {name}."
                             : $"{call.Actor} created {name} for {user}, valid until {created.ExpiresAt:u}."
                     )
                 );
-                return (created, encoded);
+                return (stored, encoded);
             },
             call.IsDryRun,
             ct

@@ -88,7 +88,7 @@ internal sealed class CredentialRoutes(
                 request.RejectPrecondition("A token");
                 var body = request.ReadBody();
                 RejectLimitedCaller(request.Caller);
-                RejectShortLivedCaller(request.Caller);
+                RejectJobCaller(request.Caller);
                 if (body.User is { } other && other != request.Caller.Name && request.Caller.Access < AccessLevel.Admin)
                     throw ApiProblemFactory.CreateForbidden(
                         $"{request.Actor} can only create their own tokens. Leave out the user, or ask an administrator."
@@ -158,13 +158,9 @@ internal sealed class CredentialRoutes(
     }
 
     // It would turn access for one job into lasting access.
-    private void RejectShortLivedCaller(Caller caller)
+    private void RejectJobCaller(Caller caller)
     {
-        if (
-            caller.Credential is { } id
-            && store.Current.Find(id) is { Kind: not CredentialKind.Session, IsFromLogin: false } own
-            && own.IsShortLived()
-        )
+        if (caller.Credential is { } id && store.Current.Find(id)?.Purpose == CredentialPurpose.Job)
             throw ApiProblemFactory.CreateForbidden(
                 "This token is valid for a week or less, so it cannot create other tokens. Log in with 'gantry login'."
             );

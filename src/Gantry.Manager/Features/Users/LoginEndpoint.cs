@@ -32,6 +32,7 @@ internal sealed class LoginEndpoint(
         var address = Begin(http, request.User);
         if (request.Code is { } code)
             await CreateFirstAsync(request, code, address, ct);
+        var user = store.Current.FindUser(request.User);
         await VerifyAsync(request, address, ct);
         _limits.RecordSuccess(http.Connection.RemoteIpAddress, request.User);
         var kind = request.Browser ? CredentialKind.Session : CredentialKind.Token;
@@ -40,7 +41,8 @@ internal sealed class LoginEndpoint(
             kind,
             request.Name,
             lifetime: null,
-            ct
+            ct,
+            verified: user
         );
         if (request.Browser)
             await SetCookieAsync(http, credential, encoded);

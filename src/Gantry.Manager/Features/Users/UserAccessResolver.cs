@@ -7,10 +7,10 @@ namespace Gantry.Manager.Features.Users;
 /// <summary>Resolves a user's permissions from their own roles and those of their groups. Pure.</summary>
 internal static class UserAccessResolver
 {
-    /// <returns>Null if the user was removed or the credential has expired.</returns>
+    /// <returns>Null if the credential has expired, or a change of the account has ended it.</returns>
     public static Caller? Resolve(Snapshot state, Credential credential, DateTimeOffset now)
     {
-        if (credential.ExpiresAt <= now || state.FindUser(credential.User) is not { } user)
+        if (credential.ExpiresAt <= now || CredentialRules.FindUser(state, credential) is not { } user)
             return null;
         var own = Resolve(state, user);
         var limited = credential.Roles.Count == 0 ? own : Intersect(own, Resolve(user.Name, credential.Roles));

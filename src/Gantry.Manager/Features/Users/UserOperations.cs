@@ -85,14 +85,15 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         var next = ApplyRequest(existing, request, hash);
         if (FindProblem(state, existing, next, request, actor) is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
-        tx.Put(next);
 
-        // Whoever knew the old password may have logged in with it. An open page still offers the actions of the old roles.
         var hasNewPassword = hash is not null && existing.PasswordHash is not null;
         if (hasNewPassword)
-            EndOtherLogins(tx, name, call.Caller);
-        if (hasNewPassword || AreDifferent(existing.Roles, next.Roles) || AreDifferent(existing.Groups, next.Groups))
-            EndSessions(tx, name);
+            next = next with { PasswordChangedAt = GetChangeTime(next.PasswordChangedAt) };
+        if (AreDifferent(existing.Roles, next.Roles) || AreDifferent(existing.Groups, next.Groups))
+            next = WithChangedRoles(next);
+        tx.Put(next);
+        KeepOwnLogin(tx, next, call.Caller);
+        CredentialRules.RemoveEnded(tx);
         var isNew = state.FindUser(name) is null;
         tx.AddEvent(
             actor.CreateEvent(
@@ -116,8 +117,8 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                     FindLockout(tx.State, tx.State.Users.Except([user]), tx.State.UserGroups, call.Actor) is { } lockout
                 )
                     throw ApiProblemFactory.CreateRefused(lockout);
-                Revoke(tx, name, _ => true);
                 tx.Remove(user);
+                CredentialRules.RemoveEnded(tx);
                 foreach (var token in tx.State.JoinTokens.Where(token => token.CreatedBy == name).ToList())
                     tx.Remove(token.Id);
                 foreach (var source in tx.State.GetAll<GitSource>().Where(source => source.Owner == name).ToList())
@@ -156,9 +157,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                 if (FindProblem(tx.State, group, call.Actor) is { } problem)
                     throw ApiProblemFactory.CreateRefused(problem);
                 if (before is not null && AreDifferent(before.Roles, group.Roles))
-                    tx.State.Users.Where(u => u.Groups.Contains(name))
-                        .ToList()
-                        .ForEach(member => EndSessions(tx, member.Name));
+                    RecordChangedRoles(tx, name);
                 tx.Put(group);
                 tx.AddEvent(
                     call.Actor.CreateEvent(
@@ -254,16 +253,28 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
     private static bool AreDifferent<T>(IReadOnlyList<T> before, IReadOnlyList<T> after) =>
         !before.All(after.Contains) || !after.All(before.Contains);
 
-    private static void EndSessions(Transaction tx, string user) =>
-        Revoke(tx, user, c => c.Kind == CredentialKind.Session);
-
-    private static void EndOtherLogins(Transaction tx, string user, Caller caller) =>
-        Revoke(tx, user, c => c.IsFromLogin && c.Id != caller.Credential);
-
-    private static void Revoke(Transaction tx, string user, Func<Credential, bool> isMeant)
+    // Each change needs a time of its own, also while the clock stands still.
+    private DateTimeOffset GetChangeTime(DateTimeOffset? previous)
     {
-        foreach (var credential in tx.State.Credentials.Where(c => c.User == user && isMeant(c)).ToList())
-            tx.Remove(credential);
+        var now = time.GetUtcNow();
+        return previous >= now ? previous.Value.AddTicks(1) : now;
+    }
+
+    private User WithChangedRoles(User user) => user with { RolesChangedAt = GetChangeTime(user.RolesChangedAt) };
+
+    private void RecordChangedRoles(Transaction tx, string group)
+    {
+        foreach (var member in tx.State.Users.Where(user => user.Groups.Contains(group)).ToList())
+            tx.Put(WithChangedRoles(member));
+        CredentialRules.RemoveEnded(tx);
+    }
+
+    // The command line that sets a new password knows it.
+    private static void KeepOwnLogin(Transaction tx, User user, Caller caller)
+    {
+        var own = caller.Credential is { } id ? tx.State.Find(id) : null;
+        if (own?.Purpose == CredentialPurpose.CliLogin && own.User == user.Name)
+            tx.Put(own with { Parent = CredentialParent.FromUser(user) });
     }
 
     private static List<string> GetSsoGroups(PutUserGroupRequest request, UserGroup? before) =>

@@ -38,6 +38,5 @@ internal static class TokenConditions
         now >= credential.ExpiresAt + (IsInLongUse(credential) ? Aftermath : TimeSpan.Zero);
 
     private static bool IsInLongUse(Credential token) =>
-        token is { Kind: CredentialKind.Token or CredentialKind.AccessKey, IsFromLogin: false, LastUsedAt: not null }
-        && !token.IsShortLived();
+        token is { Purpose: CredentialPurpose.Automation, LastUsedAt: not null };
 }

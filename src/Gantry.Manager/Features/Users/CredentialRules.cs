@@ -1,0 +1,40 @@
+using Gantry.Manager.State;
+using Gantry.Model.Users;
+
+namespace Gantry.Manager.Features.Users;
+
+/// <summary>
+/// Decides which changes of an account end a credential. None depends on another credential: a token for CI outlasts the login
+/// that created it.
+/// </summary>
+internal static class CredentialRules
+{
+    /// <returns>The user that the credential acts as; null if a change of the account has ended it.</returns>
+    public static User? FindUser(Snapshot state, Credential credential)
+    {
+        if (state.FindUser(credential.User) is not { } user)
+            return null;
+
+        var parent = credential.Parent ?? new CredentialParent(user.CreatedAt);
+        if (parent.CreatedAt != user.CreatedAt)
+            return null;
+
+        // Whoever knew the old password may have logged in with it.
+        var isLogin = credential.Purpose is CredentialPurpose.BrowserLogin or CredentialPurpose.CliLogin;
+        if (isLogin && parent.PasswordChangedAt != user.PasswordChangedAt)
+            return null;
+
+        // An open page still offers the actions of the old roles.
+        if (credential.Purpose == CredentialPurpose.BrowserLogin && parent.RolesChangedAt != user.RolesChangedAt)
+            return null;
+        return user;
+    }
+
+    /// <summary>Removes the records of the credentials that have ended, so that lists do not show them.</summary>
+    public static void RemoveEnded(Transaction tx)
+    {
+        var ended = tx.State.Credentials.Where(credential => FindUser(tx.State, credential) is null).ToList();
+        foreach (var credential in ended)
+            tx.Remove(credential);
+    }
+}
