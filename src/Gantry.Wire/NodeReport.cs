@@ -64,8 +64,8 @@ public sealed record NodeReport(
     /// <summary>Published ports that are left to local processes. Null until the worker has checked.</summary>
     public IReadOnlyList<ConflictingPort>? HeldPorts { get; init; }
 
-    /// <summary>Why requests from outside do not reach its ingress, for display. Null: no problem.</summary>
-    public string? IngressProblem { get; init; }
+    /// <summary>Null from a worker of build a920529f. Use <see cref="ListProblems"/> and <see cref="WithProblems"/>.</summary>
+    public IReadOnlyList<NodeProblem>? Problems { get; init; }
 
     /// <summary>The traffic of the node's ingress, by service.</summary>
     public IReadOnlyList<ServiceIngressTraffic> Ingress
@@ -74,24 +74,48 @@ public sealed record NodeReport(
         init => field = value ?? [];
     } = [];
 
-    /// <inheritdoc cref="Node.MeshProblem"/>
-    public string? MeshProblem { get; init; }
-
-    /// <inheritdoc cref="Node.RulesProblem"/>
-    public string? RulesProblem { get; init; }
-
-    /// <summary>Whether a write to its data directory hangs.</summary>
-    public bool IsDiskStalled { get; init; }
-
-    /// <inheritdoc cref="Node.DiskProblem"/>
-    public string? DiskProblem { get; init; }
-
     /// <summary>The names of the nodes from which no packet arrives through the mesh.</summary>
     public IReadOnlyList<string> SilentPeers
     {
         get;
         init => field = value ?? [];
     } = [];
+
+    // Build a920529f has these five instead of the list. During an upgrade it is the worker, or the leader.
+    public string? MeshProblem { get; init; }
+
+    public string? RulesProblem { get; init; }
+
+    public bool IsDiskStalled { get; init; }
+
+    public string? DiskProblem { get; init; }
+
+    public string? IngressProblem { get; init; }
+
+    public IReadOnlyList<NodeProblem> ListProblems() =>
+        Problems
+        ?? NodeProblem.ListPresent(
+            (NodeProblemType.MeshDown, MeshProblem),
+            (NodeProblemType.RulesFailed, RulesProblem),
+            (NodeProblemType.DiskStalled, IsDiskStalled ? NodeProblem.StalledDiskMessage : null),
+            (NodeProblemType.DiskUnwritable, DiskProblem),
+            (NodeProblemType.IngressBlocked, IngressProblem)
+        );
+
+    public NodeReport WithProblems(IReadOnlyList<NodeProblem> problems)
+    {
+        return this with
+        {
+            Problems = problems,
+            MeshProblem = FindMessage(NodeProblemType.MeshDown),
+            RulesProblem = FindMessage(NodeProblemType.RulesFailed),
+            IsDiskStalled = FindMessage(NodeProblemType.DiskStalled) is not null,
+            DiskProblem = FindMessage(NodeProblemType.DiskUnwritable),
+            IngressProblem = FindMessage(NodeProblemType.IngressBlocked),
+        };
+
+        string? FindMessage(string type) => problems.FirstOrDefault(problem => problem.Type == type)?.Message;
+    }
 }
 
 /// <summary>The resource usage of a running task, from its cgroup.</summary>

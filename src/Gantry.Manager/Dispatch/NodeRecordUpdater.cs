@@ -159,7 +159,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
                             NodeId = node.Id,
                         }
                     );
-                AddIngressEvent(tx, node, next.IngressProblem);
+                AddIngressEvent(tx, node, next.FindProblem(NodeProblemType.IngressBlocked)?.Message);
                 if (next != node)
                     tx.Put(next);
                 if (
@@ -191,15 +191,18 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
                     ? conflicts
                     : node.HeldPorts,
             PortsHeldSince = KeepSince((report.HeldPorts ?? node.HeldPorts).Count > 0, node.PortsHeldSince),
-            IngressProblem = report.IngressProblem,
-            IngressBlockedSince = KeepSince(report.IngressProblem is not null, node.IngressBlockedSince),
-            MeshProblem = report.MeshProblem,
-            RulesProblem = report.RulesProblem,
-            DiskProblem = report.DiskProblem,
-            DiskUnwritableSince = KeepSince(report.DiskProblem is not null, node.DiskUnwritableSince),
-            DiskStalledSince = KeepSince(report.IsDiskStalled, node.DiskStalledSince),
+            Problems = MergeProblems(node, report),
             SilentPeers = FindSilentPeers(node, report),
         };
+
+    private IReadOnlyList<NodeProblem> MergeProblems(Node node, NodeReport report)
+    {
+        var problems = report
+            .ListProblems()
+            .DistinctBy(problem => problem.Type)
+            .Select(problem => problem with { Since = node.FindProblem(problem.Type)?.Since ?? time.GetUtcNow() });
+        return MergeList(node.Problems, [.. problems]);
+    }
 
     // A node that is away, or has only just returned, is silent for that reason.
     private IReadOnlyList<string>? FindSilentPeers(Node node, NodeReport report)
@@ -208,7 +211,8 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
         var silent = report
             .SilentPeers.Where(name =>
                 node.StateSince < settled
-                && store.Current.FindNode(name) is { State: NodeState.Ready, MeshProblem: null } peer
+                && store.Current.FindNode(name) is { State: NodeState.Ready } peer
+                && peer.FindProblem(NodeProblemType.MeshDown) is null
                 && peer.StateSince < settled
             )
             .ToList();
@@ -284,7 +288,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
 
     private void AddIngressEvent(Transaction tx, Node node, string? problem)
     {
-        if (problem == node.IngressProblem)
+        if (problem == node.FindProblem(NodeProblemType.IngressBlocked)?.Message)
             return;
         var (type, text) = problem is null
             ? (EventType.NodeIngressReady, "The ingress is listening again.")

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Gantry.Manager.State.Tables;
+using Gantry.Model.Nodes;
 
 namespace Gantry.Manager.State;
 
@@ -25,6 +26,8 @@ internal sealed record StoredState(ClusterRevision Revision, IReadOnlyList<Store
             try
             {
                 var entity = ObjectTypeRegistry.GetDescriptor(row.Kind).Read(row.Bytes);
+                if (entity is Node node)
+                    entity = PreviousNodeProblems.AddTo(node, row.Bytes);
                 tables = tables.With(StoredObjectKey.FromObject(entity), entity, row.ModifiedAt);
             }
             catch (JsonException ex)

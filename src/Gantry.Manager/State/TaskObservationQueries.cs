@@ -46,5 +46,5 @@ internal static class TaskObservationQueries
     }
 
     private static object SelectShown(Node node) =>
-        (node.State, node.Name, node.HeldPorts, node.MeshProblem, node.RulesProblem, node.SilentPeers, node.Inventory);
+        (node.State, node.Name, node.HeldPorts, node.Problems, node.SilentPeers, node.Inventory);
 }

@@ -88,13 +88,12 @@ public sealed record Node(
         init => field = value ?? [];
     } = [];
 
-    /// <summary>
-    /// Why requests from outside do not reach its ingress, as reported by its worker. Null: no problem.
-    /// </summary>
-    public string? IngressProblem { get; init; }
-
-    /// <summary>Null unless there is an <see cref="IngressProblem"/>.</summary>
-    public DateTimeOffset? IngressBlockedSince { get; init; }
+    /// <summary>What its worker last reported as not working.</summary>
+    public IReadOnlyList<NodeProblem> Problems
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Since when it has had <see cref="HeldPorts"/>; null if it has none.</summary>
     public DateTimeOffset? PortsHeldSince { get; init; }
@@ -186,26 +185,6 @@ public sealed record Node(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsHeldBack { get; init; }
 
-    /// <summary>Why it has no connections to the containers of other nodes. Null: no problem.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public string? MeshProblem { get; init; }
-
-    /// <summary>Why it cannot apply the rules for published ports and service addresses. Null: no problem.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public string? RulesProblem { get; init; }
-
-    /// <summary>Since when it reports that a write to its data directory hangs. Null: none does.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public DateTimeOffset? DiskStalledSince { get; init; }
-
-    /// <summary>Why it cannot write to its data directory. Null: it can.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public string? DiskProblem { get; init; }
-
-    /// <summary>Since when it has had a <see cref="DiskProblem"/>.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public DateTimeOffset? DiskUnwritableSince { get; init; }
-
     /// <summary>The names of the ready nodes that it cannot reach through the mesh. Null: none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public IReadOnlyList<string>? SilentPeers { get; init; }
@@ -231,6 +210,10 @@ public sealed record Node(
     /// </summary>
     public bool HasConfirmed(ServiceTask task) =>
         State == NodeState.Ready && task.ReportedBy == WorkerProcess && !task.Observed.HasExited;
+
+    /// <param name="type">A <see cref="NodeProblemType"/>.</param>
+    public NodeProblem? FindProblem(string type) =>
+        Problems.Count == 0 ? null : Problems.FirstOrDefault(problem => problem.Type == type);
 
     public Node WithoutWorker() => this with { HasNoWorker = true, Problem = "runs no tasks (--no-worker)" };
 }

@@ -129,15 +129,20 @@ internal sealed class NodeStatusReporter(
             HeldPorts = discovery.Held,
             RulesRepairedAt =
                 Nullable.Compare(discovery.RepairedAt, mesh.RepairedAt) > 0 ? discovery.RepairedAt : mesh.RepairedAt,
-            IngressProblem = ingress.Problem,
-            MeshProblem = mesh.Link is null ? mesh.Problem : null,
-            RulesProblem = discovery.Failure,
-            IsDiskStalled = stateFiles.IsDiskStalled,
-            DiskProblem = stateFiles.DiskProblem,
             SilentPeers = mesh.Link?.SilentPeers ?? [],
         };
+        report = report.WithProblems(ListProblems());
         return _sendsInventory ? await statusCollector.AddInventoryAsync(report, mesh.Assigned, ct) : report;
     }
+
+    private IReadOnlyList<NodeProblem> ListProblems() =>
+        NodeProblem.ListPresent(
+            (NodeProblemType.MeshDown, mesh.Link is null ? mesh.Problem : null),
+            (NodeProblemType.RulesFailed, discovery.Failure),
+            (NodeProblemType.DiskStalled, stateFiles.IsDiskStalled ? NodeProblem.StalledDiskMessage : null),
+            (NodeProblemType.DiskUnwritable, stateFiles.DiskProblem),
+            (NodeProblemType.IngressBlocked, ingress.Problem)
+        );
 
     // Each check lists the engine's networks and volumes, so a quiet node checks less often.
     private Task WaitForNextCheckAsync(long reportedAt, CancellationToken ct)

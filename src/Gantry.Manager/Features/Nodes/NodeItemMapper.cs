@@ -31,7 +31,7 @@ internal static class NodeItemMapper
             node.CreatedAt
         )
         {
-            IngressProblem = node.IngressProblem,
+            IngressProblem = node.FindProblem(NodeProblemType.IngressBlocked)?.Message,
             CpuLastHour = usages.History.GetCpuLastHour(node.Id),
             Version = node.Version,
             GpuSharing = node.GpuSharing,

@@ -82,7 +82,7 @@ internal sealed class MeshNodes
         {
             PublicKey = node.Mesh?.PublicKey,
             Port = node.Mesh?.Port ?? 0,
-            IsUnreachable = node.MeshProblem is not null,
+            IsUnreachable = node.FindProblem(NodeProblemType.MeshDown) is not null,
             SilentPeers = node.SilentPeers,
             IsDown = node.State == NodeState.Down,
             Blocks = blocks.GetRanges(node.Id),

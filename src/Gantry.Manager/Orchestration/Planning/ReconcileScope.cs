@@ -111,8 +111,8 @@ internal sealed record ReconcileScope(
         && HasSameVolumes(before, after)
         && (before.Name, before.Availability, before.IsDrainForced)
             == (after.Name, after.Availability, after.IsDrainForced)
-        && (before.State, before.Mesh, before.MeshProblem, before.RulesProblem, before.SilentPeers)
-            == (after.State, after.Mesh, after.MeshProblem, after.RulesProblem, after.SilentPeers);
+        && (before.State, before.Mesh, before.Problems, before.SilentPeers)
+            == (after.State, after.Mesh, after.Problems, after.SilentPeers);
 
     private static bool HasSameVolumes(Node before, Node after) =>
         ReferenceEquals(before.ForeignVolumes, after.ForeignVolumes)

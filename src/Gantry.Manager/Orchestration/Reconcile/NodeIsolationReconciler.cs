@@ -42,9 +42,12 @@ internal static class NodeIsolationReconciler
         && state.Settings.Mesh != NodeTrafficEncryptionMode.Off
         && state.Nodes.Any(other => other.Id != node.Id && other.State != NodeState.Unknown)
             ? "WireGuard is not installed. Install the packages wireguard-tools and wireguard-go, and restart Gantry."
-        : node.MeshProblem
-            ?? node.RulesProblem
+        : FindReported(node)?.Message
             ?? (IsCutOff(state, node) ? DescribeSilentPeers(state, node, node.SilentPeers!) : null);
+
+    /// <summary>Returns the problem of its network that the worker reports; null if there is none.</summary>
+    public static NodeProblem? FindReported(Node node) =>
+        node.FindProblem(NodeProblemType.MeshDown) ?? node.FindProblem(NodeProblemType.RulesFailed);
 
     public static string DescribeSilentPeers(Snapshot state, Node node, IReadOnlyList<string> peers)
     {

@@ -12,23 +12,25 @@ namespace Gantry.Manager.Orchestration.Planning.Conditions;
 /// <summary>Derives what is wrong with a node, the worst first. Pure.</summary>
 internal static class NodeConditions
 {
-    public static List<Condition> Derive(Snapshot state, Node node) =>
-        node.HasNoWorker
-            ? []
-            :
-            [
-                .. new[]
-                {
-                    FindDown(AccountForRestore(state, node)),
-                    FindNetworkProblem(state, node),
-                    FindClones(node),
-                    FindFlapping(node),
-                    FindRejection(state, node),
-                    FindStalledDisk(node),
-                    FindFullDisk(state, node) ?? FindUnwritableDisk(node),
-                    FindIngressProblem(node),
-                }.OfType<Condition>(),
-            ];
+    public static List<Condition> Derive(Snapshot state, Node node)
+    {
+        if (node.HasNoWorker)
+            return [];
+
+        var fullDisk = FindFullDisk(state, node);
+        var reported = node.State == NodeState.Ready ? node.Problems : [];
+        Condition?[] conditions =
+        [
+            FindDown(AccountForRestore(state, node)),
+            FindNetworkProblem(state, node),
+            FindClones(node),
+            FindFlapping(node),
+            FindRejection(state, node),
+            .. reported.Select(problem => ToCondition(node, problem, isDiskFull: fullDisk is not null)),
+            fullDisk,
+        ];
+        return [.. conditions.OfType<Condition>()];
+    }
 
     /// <summary>Returns the node as it is shown. During a restore, its stored state may be that of the backup.</summary>
     public static Node AccountForRestore(Snapshot state, Node node) =>
@@ -87,7 +89,7 @@ internal static class NodeConditions
             : Create(
                 node,
                 ConditionType.NetworkUnavailable,
-                node is { MeshProblem: null, RulesProblem: not null }
+                NodeIsolationReconciler.FindReported(node)?.Type == NodeProblemType.RulesFailed
                     ? ConditionReason.RulesFailed
                     : ConditionReason.MeshDown,
                 problem,
@@ -180,33 +182,41 @@ internal static class NodeConditions
             : $" Its largest kept copies of volumes, which 'gantry volume rm NAME --node {node.Name}' removes: {string.Join(", ", largest)}.";
     }
 
-    private static Condition? FindStalledDisk(Node node) =>
-        node is { State: NodeState.Ready, DiskStalledSince: { } since }
-            ? Create(
-                node,
-                ConditionType.DiskStalled,
-                ConditionReason.Overdue,
-                "writes to its data directory hang, so it cannot stop tasks",
-                $"Check the disk, and the kernel's log (dmesg). If it does not recover, switch the machine off, and run: gantry node declare-lost {node.Name}"
-            ) with
+    /// <returns>Null if another condition shows the problem.</returns>
+    private static Condition? ToCondition(Node node, NodeProblem problem, bool isDiskFull)
+    {
+        var condition = Create(
+            node,
+            problem.Type,
+            ConditionReason.Failed,
+            problem.Message,
+            "Run 'gantry doctor' on the node."
+        ) with
+        {
+            Since = problem.Since,
+        };
+        return problem.Type switch
+        {
+            NodeProblemType.MeshDown or NodeProblemType.RulesFailed => null,
+            NodeProblemType.DiskUnwritable when isDiskFull => null,
+            NodeProblemType.DiskUnwritable => condition with
             {
-                Since = since,
-            }
-            : null;
-
-    private static Condition? FindUnwritableDisk(Node node) =>
-        node is { State: NodeState.Ready, DiskProblem: { } problem }
-            ? Create(
-                node,
-                ConditionType.DiskUnwritable,
-                ConditionReason.Failed,
-                $"it cannot write to its data directory: {problem}",
-                "Check the free space, the mount options and the kernel's log (dmesg)."
-            ) with
+                Message = $"it cannot write to its data directory: {problem.Message}",
+                Fix = "Check the free space, the mount options and the kernel's log (dmesg).",
+            },
+            NodeProblemType.DiskStalled => condition with
             {
-                Since = node.DiskUnwritableSince,
-            }
-            : null;
+                Reason = ConditionReason.Overdue,
+                Fix =
+                    $"Check the disk, and the kernel's log (dmesg). If it does not recover, switch the machine off, and run: gantry node declare-lost {node.Name}",
+            },
+            NodeProblemType.IngressBlocked => condition with
+            {
+                Fix = "Correct the cause on the node. To see the routes: gantry ingress routes",
+            },
+            _ => condition,
+        };
+    }
 
     private static Condition? FindFullDisk(Snapshot state, Node node) =>
         !NodeDiskPressureDetector.IsFilling(node)
@@ -221,18 +231,4 @@ internal static class NodeConditions
             {
                 Since = node.DiskFillingSince,
             };
-
-    private static Condition? FindIngressProblem(Node node) =>
-        node is { State: NodeState.Ready, IngressProblem: { } problem }
-            ? Create(
-                node,
-                ConditionType.IngressBlocked,
-                ConditionReason.Failed,
-                problem,
-                "Correct the cause on the node. To see the routes: gantry ingress routes"
-            ) with
-            {
-                Since = node.IngressBlockedSince,
-            }
-            : null;
 }
