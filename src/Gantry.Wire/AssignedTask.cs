@@ -61,7 +61,7 @@ public sealed record AssignedTask(
     /// <summary>How the worker restarts the container in place. Null: it never does.</summary>
     public RestartPolicy? LocalRestartPolicy { get; init; }
 
-    /// <summary>Null without a <see cref="LocalRestartPolicy"/>, and from a manager that sends no verdicts.</summary>
+    /// <summary>Null without a <see cref="LocalRestartPolicy"/>.</summary>
     public RestartRules? RestartRules { get; init; }
 
     /// <summary>The answer to the worker's latest request; null until there is one.</summary>
@@ -108,7 +108,7 @@ public sealed record AssignedTask(
     /// <summary>Whether its service has one replica and a virtual address. The container then resolves that name to itself.</summary>
     public bool IsOnlyReplica { get; init; }
 
-    /// <summary>See <see cref="LogOwner"/>. Null from a manager of an earlier version.</summary>
+    /// <summary>See <see cref="LogOwner"/>. Null if its stack is gone.</summary>
     public DateTimeOffset? StackCreatedAt { get; init; }
 
     /// <inheritdoc cref="ServiceTask.Run"/>

@@ -104,7 +104,7 @@ internal sealed partial class StateStore : IAsyncDisposable
         try
         {
             var stored = await backend.LoadAsync(ct);
-            var store = new StateStore(backend, stored.ToSnapshot(), time, log);
+            var store = new StateStore(backend, stored.ToCheckedSnapshot(), time, log);
             if (store.Current.GetModifiedRevision(StoredObjectKey.Settings) is null)
                 await store.BeginClusterAsync(ids.CreateClusterId(), ct);
             store.LogOpened(store.Current.Revision, stored.Objects.Count);

@@ -41,6 +41,15 @@ internal sealed record StoredState(ClusterRevision Revision, IReadOnlyList<Store
 
         return new Snapshot(Revision, tables);
     }
+
+    /// <summary>Like <see cref="ToSnapshot"/>, for a state that a manager will act on.</summary>
+    /// <exception cref="StoreOpenException">An object is damaged, too new or too old.</exception>
+    public Snapshot ToCheckedSnapshot()
+    {
+        var state = ToSnapshot();
+        OutdatedStoreCheck.ThrowIfOutdated(this, state);
+        return state;
+    }
 }
 
 /// <summary>One object as stored by a backend.</summary>

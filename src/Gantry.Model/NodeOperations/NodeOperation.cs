@@ -81,14 +81,26 @@ public sealed record NodeOperation(int Id, NodeOperationType Type, string Subjec
     /// <summary>Set once a <see cref="NodeOperationType.Reboot"/> has begun.</summary>
     public RebootProgress? Reboot { get; init; }
 
-    /// <summary>Input and progress as earlier versions stored them. The store converts them when it reads the operation.</summary>
-    [JsonPropertyName("values")]
-    public IReadOnlyDictionary<string, string>? LegacyValues { get; init; }
-
     /// <summary>Input that may contain secrets, encrypted with the data key. Deleted when the operation succeeds.</summary>
     public byte[]? SealedInput { get; init; }
 
     public bool IsActive => State is NodeOperationState.Pending or NodeOperationState.Running;
+
+    /// <summary>Whether it has failed or was cancelled.</summary>
+    [JsonIgnore]
+    public bool HasStopped => State is NodeOperationState.Failed or NodeOperationState.Cancelled;
+
+    /// <summary>Whether it can be repeated without new checks and a new plan.</summary>
+    [JsonIgnore]
+    public bool CanRetry =>
+        Type
+            is not (
+                NodeOperationType.Import
+                or NodeOperationType.Upgrade
+                or NodeOperationType.MoveVolume
+                or NodeOperationType.SnapshotStack
+                or NodeOperationType.FailOverVolume
+            );
 
     /// <summary>Whether it moves, backs up or restores data.</summary>
     [JsonIgnore]

@@ -16,7 +16,7 @@ public sealed record GitSource(string Stack, GitSettings Settings, byte[] Sealed
     /// <summary>The tokens, keys and sessions that have set it up or changed it. Revoking one pauses it.</summary>
     public IReadOnlyList<CredentialId>? SetBy { get; init; }
 
-    /// <summary>The full name of the ref, so that a branch cannot take the place of a tag. Null until it is resolved.</summary>
+    /// <summary>The full name of the ref, so that a branch cannot take the place of a tag. Null for the default branch.</summary>
     public string? PinnedRef { get; init; }
 
     /// <summary>The pinned key of an SSH server, as <c>ALGORITHM BASE64</c>.</summary>

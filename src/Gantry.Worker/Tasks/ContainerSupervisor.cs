@@ -103,7 +103,7 @@ internal sealed partial class ContainerSupervisor(
         if (restarter.RenewRequest(Assignment) is { } requestedAt)
             status.Report(status.Current with { RestartRequestedAt = requestedAt }, isUrgent: true);
 
-        var action = await restarter.DecideAsync(Assignment, exited, inbox.Wake, ct);
+        var action = await restarter.DecideAsync(Assignment, exited, ct);
         if (action == RestartAction.Restart)
             action = await RestartAsync(exited, ct);
         if (action == RestartAction.Replace)

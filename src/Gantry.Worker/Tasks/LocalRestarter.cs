@@ -220,20 +220,9 @@ internal sealed partial class LocalRestarter
     }
 
     /// <summary>Decides what to do now with the exited container.</summary>
-    /// <param name="onChanged">May be called when it is time to decide again.</param>
-    public async Task<RestartAction> DecideAsync(
-        AssignedTask task,
-        ObservedTaskContainer exited,
-        Action onChanged,
-        CancellationToken ct
-    )
+    public async Task<RestartAction> DecideAsync(AssignedTask task, ObservedTaskContainer exited, CancellationToken ct)
     {
-        // A manager of an earlier version replaces every task whose exit it has stored.
-        if (
-            !IsPlanned
-            || !Covers(task, exited)
-            || (task.RestartRules is null && _context.Outbox.IsStored(task.Id, onChanged))
-        )
+        if (!IsPlanned || !Covers(task, exited))
             return RestartAction.Replace;
         var action = _request?.FindAnswer(task) ?? await DecideAloneAsync(task, exited, ct);
         if (action != RestartAction.Restart)

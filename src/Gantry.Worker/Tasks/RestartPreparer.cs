@@ -20,14 +20,13 @@ internal sealed class RestartPreparer(TaskRunnerContext context)
         // The task of a global service is never replaced on another node.
         if (task.Slot == 0)
             return false;
-        // A manager of an earlier version sends no rules.
         var binds = task
             .Container.Mounts.Where(m =>
                 m is { Type: MountType.Bind, ReadOnly: false } && Path.GetExtension(m.Source) != ".sock"
             )
             .Select(m => m.Source!)
             .ToList();
-        if (binds.Count > 0 && task.RestartRules is null or { HasSharedFolders: true })
+        if (binds.Count > 0 && task.RestartRules is { HasSharedFolders: true })
             return true;
 
         // A folder that only looks local may be the mount point of a file server that is not back yet.

@@ -9,7 +9,6 @@ internal sealed class TaskStatusOutbox
     private readonly Lock _lock = new();
     private readonly Dictionary<TaskId, (ReportedTaskStatus Report, long Sequence)> _newest = [];
     private readonly Dictionary<TaskId, ReportedTaskStatus> _last = [];
-    private readonly Dictionary<TaskId, Action> _onStored = [];
     private long _sequence;
     private TaskCompletionSource _waiting = CreateSignal();
     private TaskCompletionSource _urgent = CreateSignal();
@@ -37,19 +36,6 @@ internal sealed class TaskStatusOutbox
                 return false;
             Put(report, isUrgent: false);
             return true;
-        }
-    }
-
-    /// <summary>Whether the manager has stored the newest report of the task.</summary>
-    /// <param name="onStored">Otherwise called once when it has. It must return at once.</param>
-    public bool IsStored(TaskId id, Action onStored)
-    {
-        lock (_lock)
-        {
-            if (!_newest.ContainsKey(id))
-                return true;
-            _onStored[id] = onStored;
-            return false;
         }
     }
 
@@ -94,8 +80,8 @@ internal sealed class TaskStatusOutbox
         {
             foreach (var (id, entry) in _newest)
             {
-                if (entry.Sequence <= mark && _newest.Remove(id) && _onStored.Remove(id, out var onStored))
-                    onStored();
+                if (entry.Sequence <= mark)
+                    _newest.Remove(id);
             }
 
             if (_newest.Count == 0 && _waiting.Task.IsCompleted)

@@ -31,7 +31,8 @@ internal sealed record DeliveryRecord(string? Tree = null)
     /// <returns>An empty record if the text is missing or damaged.</returns>
     public static DeliveryRecord Parse(string? text)
     {
-        // Earlier versions wrote the digest, and two values that no longer apply.
+        // Builds before a920529f wrote the digest, and two values that no longer apply. That stays in a volume until its next
+        // delivery, and in its backups for good.
         if (text is [not '{', ..] && text.Split(' ') is [var tree, _, _])
             return new(tree) { Handled = FormatKey(tree, delivery: null) };
         try

@@ -60,23 +60,6 @@ public sealed class LocalRestartTests(LocalEngine local) : IAsyncDisposable
         Assert.Null((await WaitForEndWithoutManagerAsync(task)).LocalRestarts);
     }
 
-    [Fact]
-    public async Task The_task_ends_when_a_manager_of_an_earlier_version_has_stored_the_exit()
-    {
-        var task = CreateTask(3, new RestartPolicy(Delay: TimeSpan.FromHours(1)));
-        await RunAndExitAsync(task);
-        var (reports, mark) = _worker.Node.Outbox.TakePending();
-        Assert.Equal(TaskState.Running, Assert.Single(reports).Observed.State);
-
-        _worker.Node.Outbox.Acknowledge(mark);
-
-        await Eventually.HoldsAsync(
-            () => Task.FromResult(_worker.FindStatus(task) is { State: TaskState.Failed, LocalRestarts: null }),
-            "the task has failed",
-            Ct
-        );
-    }
-
     public async ValueTask DisposeAsync()
     {
         await _worker.DisposeAsync();

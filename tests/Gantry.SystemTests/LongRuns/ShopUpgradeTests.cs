@@ -4,7 +4,7 @@ using Gantry.Testing;
 
 namespace Gantry.SystemTests.LongRuns;
 
-/// <summary>A cluster of the commit that build/baseline.sh builds runs <c>samples/shop</c>, and is upgraded to this one.</summary>
+/// <summary>A cluster of build a920529f runs <c>samples/shop</c>, and is upgraded to this one.</summary>
 [Trait(Tier.Name, Tier.Release)]
 public sealed class ShopUpgradeTests
 {
@@ -12,14 +12,15 @@ public sealed class ShopUpgradeTests
     public async Task An_upgrade_under_orders_restarts_no_container_and_loses_no_order_or_backup()
     {
         var ct = TestContext.Current.CancellationToken;
-        await using var cluster = await GantryBinary.UseAsync(GantryBinary.Baseline, () =>
+        var previous = GantryBinary.GetBaseline("a920529f");
+        await using var cluster = await GantryBinary.UseAsync(previous, () =>
             LabCluster.StartAsync(workers: 2, ct, hasOwnBinaries: true)
         );
         await using var shop = new ShopCluster(cluster)
         {
             DatabaseSettings = "{x-gantry: {backup: {schedule: '@yearly', dump: pg_dump -U postgres shop}}}",
         };
-        var backup = await GantryBinary.UseAsync(GantryBinary.Baseline, async () =>
+        var backup = await GantryBinary.UseAsync(previous, async () =>
         {
             await shop.OpenAsync(ct);
             return (await shop.RunAsync(ct, "backup", "run", "shop_db")).Trim();

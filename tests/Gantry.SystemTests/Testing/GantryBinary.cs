@@ -19,7 +19,7 @@ internal static class GantryBinary
 
     public static string Path => Other.Value ?? Default;
 
-    /// <summary>The earlier build that a test upgrades, and that most benchmarks compare with.</summary>
+    /// <summary>The earlier build that most benchmarks compare with.</summary>
     public static string Baseline => GetBaseline(BaselineCommit);
 
     /// <summary>Whether this is a JIT-compiled build instead of the published native binary.</summary>

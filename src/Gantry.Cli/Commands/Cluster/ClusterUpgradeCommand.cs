@@ -158,8 +158,7 @@ internal static class ClusterUpgradeCommand
             await Task.Delay(PollInterval, context.Time, ct);
             try
             {
-                // A server of an earlier version lists no operations.
-                foreach (var id in (upgrade.Operations ?? []).Where(id => id > followed))
+                foreach (var id in upgrade.Operations.Where(id => id > followed))
                 {
                     await new OperationMonitor(context, id).WatchAsync(ct);
                     followed = id;

@@ -21,12 +21,12 @@ internal static class BackupContentMapper
             keyFiles
         );
 
-    /// <inheritdoc cref="StoredState.ToSnapshot"/>
+    /// <inheritdoc cref="StoredState.ToCheckedSnapshot"/>
     public static Snapshot ToSnapshot(BackupContent content, ClusterRevision revision) =>
         new StoredState(
             revision,
             [.. content.Objects.Select(o => new StoredObject((StoredObjectKind)o.Kind, o.ModifiedAt, o.Value))]
-        ).ToSnapshot();
+        ).ToCheckedSnapshot();
 
     public static IEnumerable<EventBatchRow> ToEventRows(BackupContent content) =>
         content.Events.Select(events => new EventBatchRow(events.Revision, events.At, events.Count, events.Value));

@@ -1,4 +1,3 @@
-using Gantry.Manager.Features.Upgrades;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.State;
 using Microsoft.Extensions.Logging;
@@ -96,10 +95,6 @@ internal sealed class EventSealer(StateStore store, EventSealSigner signer, Time
     /// <returns>The revision number up to which events are removed after this call.</returns>
     private async Task<long> RemoveExpiredAsync(long removed, CancellationToken ct)
     {
-        // An upgrade that fails goes back to the previous version, which may not know archives.
-        if (UpgradeTransitions.FindRunning(store.Current) is not null)
-            return removed;
-
         // Seals first: after a crash in between there are events without a seal, which the next run removes, but never
         // seals of events that seem to be missing.
         for (var i = EventSealChain.CountExpired([.. store.Current.EventSeals], Time.GetUtcNow(), signer); i > 0; i--)

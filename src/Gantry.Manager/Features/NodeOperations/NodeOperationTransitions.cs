@@ -88,18 +88,18 @@ internal static class NodeOperationTransitions
     public static void Retry(ChangeContext change, NodeOperation operation)
     {
         var batch = change.Tx.State.GetLatestBatch(operation.Subject);
-        if (!HasStopped(operation))
+        if (!operation.HasStopped)
             throw ApiProblemFactory.CreateConflict($"Operation {operation.Id} has neither failed nor been cancelled.");
         if (!batch.Contains(operation))
             throw ApiProblemFactory.CreateRefused(
                 $"Operation {operation.Id} is outdated: operation {batch[0].Id} has changed {operation.Subject} since."
             );
-        if (!CanRetry(operation))
+        if (!operation.CanRetry)
             throw ApiProblemFactory.CreateRefused(
                 $"Operation {operation.Id} needs new checks and a new plan. Run its command again instead."
             );
 
-        foreach (var stopped in batch.Where(other => HasStopped(other) && CanRetry(other)))
+        foreach (var stopped in batch.Where(other => other.HasStopped && other.CanRetry))
             change.Tx.Put(
                 stopped with
                 {
@@ -118,19 +118,6 @@ internal static class NodeOperationTransitions
             $"{change.Actor} retried {Describe(change.Tx.State, operation)}."
         );
     }
-
-    private static bool HasStopped(NodeOperation operation) =>
-        operation.State is NodeOperationState.Failed or NodeOperationState.Cancelled;
-
-    private static bool CanRetry(NodeOperation operation) =>
-        operation.Type
-            is not (
-                NodeOperationType.Import
-                or NodeOperationType.Upgrade
-                or NodeOperationType.MoveVolume
-                or NodeOperationType.SnapshotStack
-                or NodeOperationType.FailOverVolume
-            );
 
     // Two at a time, so that the history shrinks faster than it grows.
     private static void RemoveOldest(Transaction tx)

@@ -51,7 +51,6 @@ internal sealed class SourcePoller(
                 {
                     IsUnattended = true,
                 };
-                await PinRefAsync(source, newest.Value.Ref, ct);
                 var isDue = await IsDueAsync(source, newest.Value.Commit, ct);
                 if (isDue && !MustWait(store.Current, source.Stack, time.GetUtcNow()))
                 {
@@ -75,12 +74,6 @@ internal sealed class SourcePoller(
 
         return waiting;
     }
-
-    // Earlier versions of Gantry did not store it.
-    private Task PinRefAsync(GitSource source, string reference, CancellationToken ct) =>
-        source is { PinnedRef: null, Settings.Ref: not null }
-            ? UpdateAsync(source, (_, current) => current with { PinnedRef = reference }, ct)
-            : Task.CompletedTask;
 
     // A commit that waits is downloaded again only when its images are there, or its time is over.
     private async Task<bool> IsDueAsync(GitSource source, string commit, CancellationToken ct) =>

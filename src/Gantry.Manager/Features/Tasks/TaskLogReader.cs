@@ -31,17 +31,10 @@ internal sealed class TaskLogReader(StateStore store, NodeClient nodeClient)
             yield break;
 
         await foreach (var line in ReadLinesAsync(node, new NodeCommand.ReadLogs(task.Id, options), ct))
-        {
-            // A worker of an earlier version ignores the search, and sends every line.
-            if (options.Search is not null && line is { Kind: null, Stream: not LogLine.OwnStream })
-                throw new NodeOperationException(
-                    $"Node {store.Current.GetNodeName(node)} cannot search logs. Upgrade it."
-                );
             yield return line with
             {
                 Task = name,
             };
-        }
     }
 
     /// <summary>Reads the logs that a node has kept of removed containers.</summary>

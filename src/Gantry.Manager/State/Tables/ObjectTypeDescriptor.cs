@@ -53,9 +53,6 @@ internal sealed class ObjectTypeDescriptor<T>(
     /// <summary>Returns the unique claims of an object. Null if only its key is unique.</summary>
     public Func<T, IReadOnlyList<ExclusiveResourceClaim>>? Unique { get; init; }
 
-    /// <summary>Converts what an earlier version has stored. Null if no object needs that.</summary>
-    public Func<T, T>? Upgrade { get; init; }
-
     private JsonTypeInfo<T> JsonType => field ??= (JsonTypeInfo<T>)JsonOptions.GetTypeInfo(typeof(T));
 
     public override Type Type => typeof(T);
@@ -75,12 +72,8 @@ internal sealed class ObjectTypeDescriptor<T>(
 
     public override byte[] Write(object value) => JsonSerializer.SerializeToUtf8Bytes((T)value, JsonType);
 
-    public override object Read(ReadOnlySpan<byte> utf8)
-    {
-        var value = JsonSerializer.Deserialize(utf8, JsonType)
-            ?? throw new JsonException($"Expected a {Name}, found null.");
-        return Upgrade?.Invoke(value) ?? value;
-    }
+    public override object Read(ReadOnlySpan<byte> utf8) =>
+        JsonSerializer.Deserialize(utf8, JsonType) ?? throw new JsonException($"Expected a {Name}, found null.");
 }
 
 /// <summary>A change to one row of a table.</summary>

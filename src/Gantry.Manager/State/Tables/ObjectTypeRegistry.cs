@@ -212,13 +212,7 @@ internal static class ObjectTypeRegistry
         DescribeNamed<Silence>(29, "silence", ApiJsonContext.Default, silence => silence.Subject),
         DescribeNamed<AuditArchive>(30, "audit archive", ApiJsonContext.Default, archive => $"{archive.After:D19}"),
         DescribeNamed<AuditForwarding>(31, "audit forwarding", ApiJsonContext.Default, _ => AuditForwarding.Name),
-        DescribeNamed<NodeOperation>(
-            32,
-            "operation",
-            ApiJsonContext.Default,
-            o => NodeOperation.GetKey(o.Id),
-            LegacyOperationConverter.Convert
-        ),
+        DescribeNamed<NodeOperation>(32, "operation", ApiJsonContext.Default, o => NodeOperation.GetKey(o.Id)),
         DescribeNamed<ProvisionedResource>(33, "resource", ApiJsonContext.Default, r => r.Subject),
         DescribeNamed<StackImport>(34, "import", ApiJsonContext.Default, import => import.Subject),
         DescribeNamed<StoredProjectTree>(35, "project tree", ApiJsonContext.Default, tree =>
@@ -272,8 +266,7 @@ internal static class ObjectTypeRegistry
         int number,
         string displayName,
         JsonSerializerContext json,
-        Func<T, string> getName,
-        Func<T, T>? upgrade = null
+        Func<T, string> getName
     )
         where T : class =>
         new(
@@ -285,6 +278,5 @@ internal static class ObjectTypeRegistry
         )
         {
             JsonOptions = JsonWithoutDefaults.GetOptions(json),
-            Upgrade = upgrade,
         };
 }
