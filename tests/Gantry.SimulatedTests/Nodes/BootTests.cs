@@ -152,7 +152,18 @@ public sealed class BootTests
     [InlineData("/var/tmp/nas/shop", false)]
     [InlineData("remote", false)]
     [InlineData("unmounted", false)]
-    public async Task Storage_needs_a_manager_only_if_it_is_on_the_network(string source, bool starts)
+    [InlineData("plugin", false)]
+    [InlineData("/var/tmp/nas/shop", true, "ro")]
+    [InlineData("remote", true, "ro")]
+    [InlineData("/var/tmp/nas/app.sock", true)]
+    // No other node replaces the task of a global service.
+    [InlineData("remote", true, "rw", "global")]
+    public async Task Storage_needs_a_manager_only_if_it_is_on_the_network(
+        string source,
+        bool starts,
+        string access = "rw",
+        string mode = "replicated"
+    )
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 2);
         Directory.CreateDirectory(cluster["two"].GetPath("/srv/nas"));
@@ -166,8 +177,12 @@ public sealed class BootTests
             "shop",
             $$$"""
             services:
-              db: {image: 'sim:runs', volumes: ['{{{source}}}:/d'], {{{OnTwo}}} }
+              db:
+                image: 'sim:runs'
+                volumes: ['{{{source}}}:/d:{{{access}}}']
+                deploy: {mode: {{{mode}}}, placement: {constraints: [node.hostname == two]}}
             volumes:
+              plugin: {driver: plugin}
               bound: {driver_opts: {type: none, o: bind, device: /srv}}
               remote: {driver_opts: {type: none, o: bind, device: /var/tmp/nas}}
               unmounted: {driver_opts: {type: none, o: bind, device: /srv/nas}}

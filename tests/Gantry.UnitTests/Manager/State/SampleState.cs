@@ -1,11 +1,17 @@
 using System.Globalization;
+using Gantry.Compose;
+using Gantry.Manager.Changes;
 using Gantry.Manager.State;
+using Gantry.Model.Backups;
+using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
+using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Testing.Compose;
 
 namespace Gantry.UnitTests.Manager.State;
 
@@ -32,6 +38,15 @@ internal sealed class SampleState
     }
 
     public Snapshot State => _tx.State;
+
+    /// <summary>Begins a change by the user <c>ann</c> on top of the state.</summary>
+    public ChangeContext BeginChange() =>
+        new(
+            new Transaction(State, new CommitSizeLimits(1_000, null), static () => { }),
+            new Actor("ann"),
+            SampleObjects.Time,
+            _objects.Ids
+        );
 
     public NodeId this[string node] => _nodes[node];
 
@@ -61,6 +76,31 @@ internal sealed class SampleState
         Put(SampleObjects.Revision(service.Id, 1) with { Container = service.Container });
         return Put(service);
     }
+
+    /// <summary>Stores the next revision of a stack, without applying it.</summary>
+    public StackSpec Declare(string compose, string stack = "shop")
+    {
+        var spec = ComposeReader.Read(stack, ComposeText.Bundle(compose)).AssertAccepted();
+        var number = (State.FindStack(stack)?.Revision ?? 0) + 1;
+        Put(SampleObjects.Stack(stack, number));
+        Put(SampleObjects.StackRevision(stack, number) with { Services = spec.Services, Volumes = spec.Volumes });
+        return spec;
+    }
+
+    /// <summary>Returns a backup of the volume by <c>shop_db</c>, without storing it.</summary>
+    public static VolumeBackup CreateBackup(string id = "b", int minutes = 0) =>
+        new(
+            id,
+            "shop.1",
+            "shop",
+            "shop_db",
+            SampleObjects.Time.AddMinutes(minutes),
+            "one",
+            [new(VolumeName, "s", 1, 1, 1)]
+        )
+        {
+            Lineages = SnapshotTag.ParseLineages($"{VolumeName}:a"),
+        };
 
     /// <param name="slot">Such as <c>db.1</c>.</param>
     public ServiceTask AddTask(string slot, string? node, TaskState state = TaskState.Running)

@@ -3,6 +3,7 @@ using Gantry.Model.Ingress;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Testing;
 using Gantry.Wire;
 using Gantry.Worker.Session;
 using Gantry.Worker.StateFiles;
@@ -68,6 +69,96 @@ public sealed class SavedSecretStoreTests : IDisposable
         Assert.Equal(expected, string.Join(' ', saved.Select(secret => secret.Key.Name).Order(StringComparer.Ordinal)));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_full_assignment_replaces_the_earlier_tasks_and_the_permission(bool allowsSecrets)
+    {
+        var first = new Assignments(Term: 1, Version: 1, IsFull: true, [CreateTask(1, "earlier")], [])
+        {
+            SecretsOnDisk = true,
+        };
+        var container = new ContainerSpec("web") { Configs = [CreateGrant("site")], Secrets = [CreateGrant("key")] };
+        var second = first with { Tasks = [CreateTask(2, container)], SecretsOnDisk = allowsSecrets ? true : null };
+
+        var saved = await SaveAsync(first, second);
+
+        Assert.Equal(allowsSecrets ? ["key", "site"] : ["site"], saved.Select(secret => secret.Key.Name));
+    }
+
+    [Theory]
+    [InlineData("key", true, true)]
+    [InlineData("key", false, false)]
+    [InlineData("other", true, false)]
+    public async Task A_saved_value_is_used_only_while_no_manager_answers(string name, bool isCutOff, bool isUsed)
+    {
+        await SaveAsync(
+            new Assignments(Term: 1, Version: 1, IsFull: true, [CreateTask(1, "key")], []) { SecretsOnDisk = true }
+        );
+        var time = new ManualTime();
+        var contact = new ManagerContactTracker(time);
+        contact.RecordContact();
+        time.Advance(TimeSpan.FromMinutes(isCutOff ? 1 : 0));
+        using var store = new SavedSecretStore(
+            OpenFile(),
+            (_, _, _, _) => throw new WorkerConnectionException("Refused."),
+            contact,
+            time
+        );
+
+        var error = await Record.ExceptionAsync(() =>
+            store.GetAsync(SecretKind.Secret, name, CreateGrant(name).Version, Ct)
+        );
+
+        Assert.Equal(isUsed ? null : typeof(WorkerConnectionException), error?.GetType());
+    }
+
+    [Fact]
+    public async Task The_file_is_deleted_when_the_permission_is_withdrawn()
+    {
+        var allowed = new Assignments(Term: 1, Version: 1, IsFull: true, [CreateTask(1, "key")], [])
+        {
+            SecretsOnDisk = true,
+        };
+        await SaveAsync(allowed);
+        var time = TimeProvider.System;
+        using var store = new SavedSecretStore(
+            OpenFile(),
+            (_, _, _, _) => throw new WorkerConnectionException("Refused."),
+            new(time),
+            time
+        );
+
+        store.Follow(allowed with { SecretsOnDisk = false });
+        await store.StartAsync(Ct);
+
+        await WorkerNode.WaitUntilAsync(() => _folder.GetFiles().Length == 0);
+        await store.StopAsync(Ct);
+    }
+
+    [Fact]
+    public async Task A_value_that_could_not_be_fetched_is_saved_later()
+    {
+        var time = new ManualTime();
+        var attempts = 0;
+        using var store = new SavedSecretStore(OpenFile(), FetchAsync, new ManagerContactTracker(time), time);
+        store.Follow(
+            new Assignments(Term: 1, Version: 1, IsFull: true, [CreateTask(1, "key")], []) { SecretsOnDisk = true }
+        );
+
+        await store.StartAsync(Ct);
+
+        await WorkerNode.WaitUntilAsync(() =>
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+            return OpenFile().Load(secrets => secrets) is [_];
+        });
+        await store.StopAsync(Ct);
+
+        Task<SecretValue?> FetchAsync(SecretKind kind, string name, int version, CancellationToken ct) =>
+            ++attempts == 1 ? throw new WorkerConnectionException("Locked.") : Task.FromResult<SecretValue?>(new([1]));
+    }
+
     public void Dispose() => _folder.Delete(recursive: true);
 
     private static SecretOrConfigMount CreateGrant(string name) => new(name, $"/{name}");
@@ -93,18 +184,22 @@ public sealed class SavedSecretStoreTests : IDisposable
             LocalRestartPolicy = new ServiceSpec("web", container).Restart,
         };
 
-    private async Task<IReadOnlyList<SavedSecret>> SaveAsync(Assignments assignments)
-    {
-        var time = TimeProvider.System;
-        var file = new WorkerStateFiles(
+    private JsonStateFile<IReadOnlyList<SavedSecret>> OpenFile() =>
+        new WorkerStateFiles(
             _folder.FullName,
             machineFolder: null,
-            time,
+            TimeProvider.System,
             NullLogger<WorkerStateFiles>.Instance
         ).Secrets;
+
+    private async Task<IReadOnlyList<SavedSecret>> SaveAsync(params Assignments[] updates)
+    {
+        var time = TimeProvider.System;
+        var file = OpenFile();
         var fetched = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var store = new SavedSecretStore(file, FetchAsync, new ManagerContactTracker(time), time);
-        store.Follow(assignments);
+        foreach (var assignments in updates)
+            store.Follow(assignments);
         await store.StartAsync(Ct);
         await fetched.Task.WaitAsync(Ct);
 

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using System.Text;
 using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.UnitTests.Worker.Volumes;
@@ -50,6 +52,64 @@ public sealed class BackupIndexTests : IDisposable
         BackupIndex.Write(_folder.FullName, "snapshot", files);
 
         Assert.False(BackupIndex.Read(_folder.FullName, "other").ShowsAllChanges(files));
+    }
+
+    [Theory]
+    [InlineData("db", 1, true)]
+    // Another name of the file may have to be saved with its content.
+    [InlineData("db", 2, false)]
+    // restic reports names in UTF-8.
+    [InlineData("\u00ff", 1, false)]
+    public void An_unchanged_file_is_left_out_only_if_restic_can_account_for_it(string path, int links, bool canOmit)
+    {
+        File.WriteAllText(Path.Combine(_folder.FullName, "db"), "x");
+        if (links > 1)
+        {
+            using var link = Process.Start("ln", [$"{_folder.FullName}/db", $"{_folder.FullName}/other"]);
+            link.WaitForExit();
+        }
+
+        using var root = FolderHandle.Open(_folder.FullName);
+        List<ScannedFile> scanned = [];
+        FolderScanner.Scan(root, scanned.Add, TestContext.Current.CancellationToken);
+        var file = scanned.Single(found => found.Entry.Path == "db");
+        file = file with { Entry = file.Entry with { Path = path } };
+        BackupIndex.Write(
+            _folder.FullName,
+            "snapshot",
+            [new(path, FileVersion.FromStatus(file.Status), IsSettled: true)]
+        );
+
+        Assert.Equal(canOmit, BackupIndex.Read(_folder.FullName, "snapshot").CanOmit(file));
+    }
+
+    [Fact]
+    public void Only_the_files_of_a_folder_are_indexed()
+    {
+        File.WriteAllText(Path.Combine(_folder.CreateSubdirectory("base").FullName, "db"), "x");
+        using var root = FolderHandle.Open(_folder.FullName);
+
+        Assert.Equal(
+            "base/db",
+            Assert.Single(BackupIndex.ListSettled(root, TestContext.Current.CancellationToken)).Path
+        );
+    }
+
+    // After a power loss, a file may have new content and its old times.
+    [Fact]
+    public void The_index_of_an_earlier_boot_is_not_trusted()
+    {
+        List<IndexedFile> files = [new("db", Saved, IsSettled: true)];
+        BackupIndex.Write(_folder.FullName, "snapshot", files);
+        var path = Assert.Single(_folder.GetFiles()).FullName;
+        var boot = File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
+        File.WriteAllText(
+            path,
+            File.ReadAllText(path, Encoding.Latin1).Replace(boot, $"{Guid.Empty}", StringComparison.Ordinal),
+            Encoding.Latin1
+        );
+
+        Assert.False(BackupIndex.Read(_folder.FullName, "snapshot").ShowsAllChanges(files));
     }
 
     public void Dispose() => _folder.Delete(recursive: true);

@@ -62,6 +62,12 @@ public sealed class SourceAccessTests
         Assert.Equal(isAllowed, refusal is null);
     }
 
+    [Fact]
+    public void A_new_user_with_the_name_of_a_removed_owner_gives_the_repository_no_rights() =>
+        Assert.Null(
+            SourceAccess.FindCaller(_sample.State, CreateSource("ada", "admin") with { IsOwnerRemoved = true })
+        );
+
     private GitSource CreateSource(string? owner, string rolesOfAda)
     {
         _sample.Put(

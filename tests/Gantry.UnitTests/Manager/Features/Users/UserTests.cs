@@ -420,6 +420,25 @@ public sealed class UserTests
         Assert.Equal(Role.Operator, (await MeAsync(rig, olga)).Role);
     }
 
+    [Theory]
+    [InlineData("operator", "olga", false)]
+    [InlineData("admin", null, false)]
+    [InlineData("admin", null, true)]
+    public async Task A_user_creates_a_token_for_themselves(string role, string? named, bool isLimited)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var own = await CreateTokenAsync(rig, "olga", role);
+        if (isLimited)
+            own = await CreateTokenAsync(rig, "olga", new RoleGrant(Role.Admin));
+
+        using var response = await rig.SendAsync(
+            UserApi.CreateCredential.Bind(new(CredentialKind.Token, "mine", named)),
+            ("Authorization", own)
+        );
+
+        Assert.Equal("olga", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.NewCredential)).Credential.User);
+    }
+
     [Fact]
     public async Task A_short_lived_token_cannot_create_another()
     {

@@ -1,7 +1,10 @@
+using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Model.Backups;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
+using Gantry.Model.Volumes;
+using Gantry.UnitTests.Manager.State;
 
 namespace Gantry.UnitTests.Manager.Orchestration.Volumes;
 
@@ -149,6 +152,131 @@ public sealed class BackupRetentionTests
         Assert.Equal(isShrink, BackupRetention.DescribeShrink(WithSize(before), WithSize(after)) is not null);
 
         static VolumeBackup WithSize(long bytes) => Create(0) with { Snapshots = [new("shop_data", "a", 1, bytes, 1)] };
+    }
+
+    [Fact]
+    public void A_pinned_backup_displaces_none() =>
+        Assert.Empty(FindExpired([Create(1)], Create(0) with { IsPinned = true }, KeepOne, lastRestore: null));
+
+    [Theory]
+    [InlineData("nothing", true)]
+    [InlineData("no operator", false)]
+    [InlineData("a rollback", false)]
+    [InlineData("another service", false)]
+    [InlineData("another retention", false)]
+    public void Only_an_operators_deploy_of_this_retention_approves_it(string difference, bool isApproved)
+    {
+        var sample = new SampleState();
+        var service = sample.EnsureService("db");
+        var deployed = difference switch
+        {
+            "another service" => service.FileSpec with { Name = "cache" },
+            "another retention" => service.FileSpec with { Backup = KeepOne },
+            _ => service.FileSpec,
+        };
+        sample.Put(
+            SampleObjects.StackRevision("shop", 2) with
+            {
+                Services = [deployed],
+                IsRetentionApproved = difference != "no operator",
+                RollbackTo = difference == "a rollback" ? 1 : null,
+            }
+        );
+
+        Assert.Equal(isApproved, BackupRetention.IsApproved(sample.State, service));
+    }
+
+    [Theory]
+    [InlineData("nothing", true, true)]
+    [InlineData("another repository", false, true)]
+    [InlineData("a later time", false, false)]
+    [InlineData("another service", false, false)]
+    [InlineData("another lineage", false, false)]
+    public void The_previous_backup_is_an_earlier_one_of_the_same_data(
+        string difference,
+        bool isPrevious,
+        bool isPreviousAnywhere
+    )
+    {
+        var other = difference switch
+        {
+            "another repository" => Create(1) with { Repository = "shop.earlier" },
+            "a later time" => Create(-1),
+            "another service" => Create(1) with { Service = "shop_cache" },
+            "another lineage" => Create(1) with { Lineages = SnapshotTag.ParseLineages("shop_data:b") },
+            _ => Create(1),
+        };
+
+        Assert.Equal(isPrevious, BackupRetention.FindPrevious([other], Create(0)) is not null);
+        Assert.Equal(isPreviousAnywhere, BackupRetention.FindPreviousAnywhere([other], Create(0)) is not null);
+    }
+
+    /// <param name="keptBefore">How many the retention of the 30 existing backups keeps.</param>
+    /// <param name="keep">Null for the default policy of the cluster.</param>
+    [Theory]
+    [InlineData(40, 1, "a", "and 20 more")]
+    [InlineData(40, null, "a", "deletes these backups")]
+    // A full series loses a backup at each run.
+    [InlineData(30, 30, "a", null)]
+    // The volume has other data by now, so its next backup displaces none of these.
+    [InlineData(40, 1, "b", null)]
+    public void A_deploy_names_the_backups_that_only_its_retention_deletes(
+        int keptBefore,
+        int? keep,
+        string lineage,
+        string? expected
+    )
+    {
+        var sample = new SampleState();
+        var term = RetentionTerm.Continue(previous: null, KeepOne with { Keep = keptBefore }, Now.AddDays(-30));
+        for (var hours = 1; hours <= 30; hours++)
+            sample.Put(Create(hours) with { Term = term });
+        sample.Put(SampleObjects.Volume("shop_data").AddHome(sample["one"], VolumeHomeState.Confirmed, [], lineage));
+        sample.Put(sample.State.GetBackupSettings() with { VolumeSchedule = "@daily" });
+        var spec = sample.EnsureService("db").FileSpec with
+        {
+            Backup = keep is { } count ? KeepOne with { Keep = count } : null,
+        };
+
+        var warnings = BackupRetention
+            .FindWarnings(sample.State, new("shop", [spec], [], []), isApproved: false, Now)
+            .ToList();
+
+        Assert.Equal(expected is null ? 0 : 1, warnings.Count);
+        Assert.All(warnings, warning => Assert.Contains(expected!, warning, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(false, false, false)]
+    [InlineData(true, false, true)]
+    [InlineData(true, true, false)]
+    public void An_operators_deploy_names_the_backups_that_lose_their_week_of_grace(
+        bool isApproved,
+        bool wasApproved,
+        bool warns
+    )
+    {
+        var sample = new SampleState();
+        sample.Put(Create(1) with { Term = RetentionTerm.Continue(previous: null, KeepOne, Now.AddHours(-2)) });
+        sample.Put(
+            Create(3) with
+            {
+                Term = RetentionTerm.Continue(previous: null, KeepOne with { Keep = 9 }, Now.AddDays(-30)),
+            }
+        );
+        var service = sample.EnsureService("db");
+        var spec = sample.Put(service with { FileSpec = service.FileSpec with { Backup = KeepOne } }).FileSpec;
+        sample.Put(
+            SampleObjects.StackRevision("shop", 1) with
+            {
+                Services = [spec],
+                IsRetentionApproved = wasApproved,
+            }
+        );
+
+        var warnings = BackupRetention.FindWarnings(sample.State, new("shop", [spec], [], []), isApproved, Now);
+
+        Assert.Equal(warns, warnings.Any());
     }
 
     private static List<VolumeBackup> FindExpired(

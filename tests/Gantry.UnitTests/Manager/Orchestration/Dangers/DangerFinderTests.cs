@@ -1,0 +1,231 @@
+using Gantry.Manager.Orchestration.Dangers;
+using Gantry.Model.Api;
+using Gantry.Model.Backups;
+using Gantry.Model.Jobs;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+using Gantry.Model.Volumes;
+using Gantry.UnitTests.Manager.State;
+
+namespace Gantry.UnitTests.Manager.Orchestration.Dangers;
+
+/// <summary>Services are written in YAML's flow style. The results are the subjects of the dangers.</summary>
+public sealed class DangerFinderTests
+{
+    private const string Volumes = """
+        volumes:
+          data:
+          other:
+          slot: {name: 'slot-{{.Task.Slot}}'}
+          first: {name: slot-1}
+          nfs: {driver_opts: {type: nfs, o: 'ro,addr=a', device: ':/x'}}
+          same: {driver_opts: {type: nfs, o: 'addr=a', device: ':/x'}}
+          far: {driver_opts: {type: nfs, o: 'ro,addr=b', device: ':/x'}}
+          bound: {driver_opts: {type: none, o: bind, device: /srv}}
+          ram: {driver_opts: {type: tmpfs, device: tmpfs}}
+          ram2: {driver_opts: {type: tmpfs, device: tmpfs}}
+        """;
+
+    private const string PgPath = "/var/lib/postgresql/data";
+    private const string Web = "web: {image: web}";
+    private const string App = "db: {image: app, volumes: ['data:/d']}";
+    private const string Job = "db: {image: app, deploy: {mode: replicated-job}, volumes: ['data:/d']}";
+    private const string OtherJob = "db: {image: app, deploy: {mode: replicated-job}, volumes: ['other:/d']}";
+    private const string Reader = "web: {image: web, volumes: ['data:/r']}";
+    private const string Postgres = $"db: {{image: postgres, volumes: ['data:{PgPath}']}}";
+
+    private readonly SampleState _sample = new();
+
+    /// <param name="copied">The volume of which a node has a standby copy.</param>
+    [Theory]
+    [InlineData(Web, App, "shop_data", true)]
+    [InlineData(App, App, "shop_data", false)]
+    [InlineData(Web, "db: {image: app, volumes: ['slot:/d']}", "slot-1", true)]
+    [InlineData(Web, "db: {image: app, volumes: ['slot:/d']}", "slot-2", false)]
+    // The image may declare a volume.
+    [InlineData(Web, "db: {image: app}", "unnamed 1", true)]
+    [InlineData(Web, "db: {image: app}", "unnamed 2", false)]
+    [InlineData(Web, "db: {image: app, volumes: ['/srv:/d']}", "unnamed 1", false)]
+    public void A_new_volume_is_a_danger_if_a_copy_of_it_exists(
+        string before,
+        string after,
+        string copied,
+        bool isDanger
+    )
+    {
+        var volume = Expand(copied);
+        AddVolumes(VolumeStandby.GetName(volume));
+
+        Assert.Equal(isDanger ? [volume] : [], Find(before, after, Danger.EmptyStart));
+        Assert.Empty(EmptyStartFinder.DescribeCopies(_sample.State, "shop_other"));
+    }
+
+    [Theory]
+    [InlineData(false, 1, App, "shop_data")]
+    [InlineData(false, 0, App, "")]
+    [InlineData(true, 1, "db: {image: app, volumes: ['other:/o:ro', 'data:/d']}", "shop_data")]
+    public void A_backup_counts_as_a_copy_if_it_has_data(bool isDump, int files, string after, string expected)
+    {
+        var snapshot = new BackupSnapshot(isDump ? "dump" : "shop_data", "s", files, 1, 1) { IsDump = isDump };
+        _sample.Put(SampleState.CreateBackup() with { Snapshots = [snapshot] });
+
+        Assert.Equal(expected, string.Join(' ', Find(Web, after, Danger.EmptyStart)));
+    }
+
+    [Theory]
+    [InlineData(App, "db: {image: app, volumes: ['other:/d']}", "shop_data", true)]
+    [InlineData(App, "db: {image: app, volumes: ['other:/d']}", "shop_data, shop_other", false)]
+    [InlineData(App, "db: {image: app, volumes: ['/srv:/d']}", "shop_data", false)]
+    [InlineData(App, "db: {image: app, volumes: [{type: tmpfs, target: /d}]}", "shop_data", false)]
+    [InlineData(
+        App,
+        "db: {image: app, volumes: [{type: volume, source: data, target: /d, volume: {subpath: new}}]}",
+        "shop_data",
+        true
+    )]
+    [InlineData(App, "db: {image: app}", "shop_data", false)]
+    [InlineData(Postgres, "db: {image: postgres}", "shop_data", true)]
+    [InlineData(App, $"db: {{image: app, volumes: ['other:/d']}}, {Reader}", "shop_data", false)]
+    [InlineData("db: {image: app, volumes: ['first:/d']}", "db: {image: app, volumes: ['slot:/d']}", "slot-1", false)]
+    [InlineData(Job, OtherJob, "shop_data", true)]
+    [InlineData($"{Job}, web: {{image: web, volumes: ['slot:/r']}}", OtherJob, "shop_data", true)]
+    [InlineData($"{Job}, {Reader}", OtherJob, "shop_data", false)]
+    [InlineData(Job, "new: {image: app, volumes: ['other:/d']}", "shop_data", false)]
+    // A service may have been renamed.
+    [InlineData(App, "new: {image: app, volumes: ['other:/d']}", "shop_data", true)]
+    [InlineData(App, "new: {image: web, volumes: ['other:/d']}", "shop_data", false)]
+    [InlineData(Postgres, $"new: {{image: postgis, volumes: ['other:{PgPath}']}}", "shop_data", true)]
+    [InlineData(Postgres, Web, "shop_data", false)]
+    [InlineData(
+        Postgres,
+        $"a: {{image: postgres, volumes: ['other:{PgPath}']}}, b: {{image: postgres, volumes: ['data:{PgPath}']}}",
+        "shop_data",
+        false
+    )]
+    // A removed service has left its unnamed volume.
+    [InlineData(Web, App, "unnamed 1", true)]
+    [InlineData(Web, App, "unnamed 1, shop_data", false)]
+    [InlineData(Web, "db: {image: app, volumes: ['/srv:/d']}", "unnamed 1", false)]
+    public void A_change_is_a_danger_if_a_service_would_start_without_its_data(
+        string before,
+        string after,
+        string existing,
+        bool isDanger
+    )
+    {
+        var volumes = existing.Split(", ").Select(Expand).ToArray();
+        AddVolumes(volumes);
+
+        Assert.Equal(isDanger ? [volumes[0]] : [], Find(before, after, Danger.EmptyStart));
+    }
+
+    [Theory]
+    [InlineData("data", "replicas: 2", true)]
+    [InlineData("data", "replicas: 1", false)]
+    [InlineData("slot", "replicas: 2", false)]
+    [InlineData("/srv/{{.Task.ID}}", "replicas: 2", false)]
+    [InlineData("data", "replicas: 2, placement: {max_replicas_per_node: 1}", false)]
+    [InlineData("nfs", "replicas: 2, placement: {max_replicas_per_node: 1}", true)]
+    public void Replicas_of_a_database_must_not_share_their_files(string source, string deploy, bool isDanger)
+    {
+        var database = CreateDatabase("db", source, deploy);
+
+        Assert.Equal(isDanger, Find(Web, database, Danger.SecondWriter).Count > 0);
+        Assert.Empty(Find(database, database, Danger.SecondWriter));
+    }
+
+    [Theory]
+    [InlineData("data", "data", "", true)]
+    [InlineData("data", "data", "replicas: 0", false)]
+    [InlineData("data", "other", "", false)]
+    [InlineData("slot", "first", "", true)]
+    [InlineData("first", "slot", "", true)]
+    [InlineData("/srv", "/srv", "", true)]
+    [InlineData("/srv", "/srv", "placement: {constraints: [node.hostname == none]}", false)]
+    [InlineData("/srv", "bound", "", true)]
+    [InlineData("nfs", "same", "", true)]
+    [InlineData("nfs", "far", "", false)]
+    [InlineData("ram", "ram2", "", false)]
+    public void Two_databases_must_not_share_their_files(string one, string other, string deploy, bool isDanger)
+    {
+        var both = $"{CreateDatabase("a", one, "")}, {CreateDatabase("b", other, deploy)}";
+
+        Assert.Equal(isDanger ? 1 : 0, Find(Web, both, Danger.SecondWriter).Count);
+    }
+
+    [Theory]
+    [InlineData("replicas: 2", true, true)]
+    [InlineData("replicas: 2", false, false)]
+    [InlineData("replicas: 2, mode: replicated-job", true, false)]
+    public void The_replicas_of_an_unknown_image_are_suspected_only_if_they_serve_existing_data(
+        string deploy,
+        bool exists,
+        bool isSuspected
+    )
+    {
+        AddVolumes(exists ? ["shop_data"] : []);
+
+        var found = Find(App, $"db: {{image: app, deploy: {{{deploy}}}, volumes: ['data:/d']}}", Danger.SecondWriter);
+
+        Assert.Equal(isSuspected, found.Count > 0);
+    }
+
+    [Theory]
+    [InlineData(Postgres, null, true)]
+    [InlineData(App, null, true)]
+    [InlineData($"db: {{image: postgres, volumes: ['/srv:{PgPath}']}}", null, true)]
+    [InlineData("db: {image: app, volumes: ['/srv:/d']}", null, false)]
+    [InlineData(Postgres, JobRunState.Running, true)]
+    [InlineData(Postgres, JobRunState.Succeeded, false)]
+    public void A_command_must_not_start_the_program_that_has_the_files_open(
+        string service,
+        JobRunState? earlierCommand,
+        bool isSuspected
+    )
+    {
+        var spec = Declare(service).Services[0];
+        var command = new SampleObjects(seed: 2).Service("db") with { FileSpec = spec, OneOffOf = "db" };
+        if (earlierCommand is { } state)
+        {
+            Declare(Web);
+            var earlier = _sample.Put(
+                _sample.EnsureService("oneoff") with
+                {
+                    FileSpec = spec with { Name = "oneoff" },
+                }
+            );
+            _sample.Put(new JobRun(earlier.Id, 1, "shop", "oneoff", 1, JobTrigger.Manual, state, SampleObjects.Time));
+        }
+
+        var found = SecondWriterFinder.FindForCommand(DeclaredStack.Read(_sample.State, "shop"), command);
+
+        Assert.Equal(isSuspected, found.Any());
+    }
+
+    private static string CreateDatabase(string name, string source, string deploy) =>
+        $"{name}: {{image: postgres, deploy: {{{deploy}}}, volumes: ['{source}:{PgPath}']}}";
+
+    /// <summary><c>unnamed SLOT</c> stands for the unnamed volume of <c>db</c> at <c>/d</c>.</summary>
+    private static string Expand(string volume) =>
+        volume.Split(' ') is ["unnamed", var slot]
+            ? VolumeNameTemplate.Expand(
+                AnonymousVolume.GetNameTemplate("shop_db", "/d"),
+                Convert.ToInt32(slot, 10),
+                node: null
+            )
+            : volume;
+
+    private void AddVolumes(params string[] names) =>
+        _sample.ChangeNode("one", node => node with { MadeVolumes = [.. names.Select(name => new VolumeSpec(name))] });
+
+    private StackSpec Declare(string services) => _sample.Declare($"services: {{{services}}}\n{Volumes}");
+
+    private List<string> Find(string before, string after, string kind)
+    {
+        Declare(before);
+        var previous = _sample.State;
+        Declare(after);
+        var dangers = DangerFinder.Find(previous, _sample.State, "shop", isUnattended: false);
+        return [.. dangers.Where(danger => danger.Kind == kind).Select(danger => danger.Subject)];
+    }
+}

@@ -1,0 +1,39 @@
+using Gantry.Manager.Orchestration.Planning.Conditions;
+using Gantry.Model.Users;
+using Gantry.UnitTests.Manager.State;
+
+namespace Gantry.UnitTests.Manager.Orchestration.Planning.Conditions;
+
+/// <summary>The token expires on day 90.</summary>
+public sealed class TokenConditionsTests
+{
+    [Theory]
+    [InlineData(CredentialPurpose.Automation, true, 89, true, false)]
+    [InlineData(CredentialPurpose.Automation, true, 96, true, false)]
+    [InlineData(CredentialPurpose.Automation, true, 97, false, true)]
+    [InlineData(CredentialPurpose.Automation, false, 89, false, false)]
+    [InlineData(CredentialPurpose.Automation, false, 90, false, true)]
+    [InlineData(CredentialPurpose.CliLogin, true, 89, false, false)]
+    [InlineData(CredentialPurpose.Job, true, 89, false, false)]
+    public void Only_the_expiry_of_a_token_that_a_program_relies_on_is_a_condition(
+        CredentialPurpose purpose,
+        bool isUsed,
+        int day,
+        bool isShown,
+        bool isForgotten
+    )
+    {
+        var sample = new SampleState();
+        var start = SampleObjects.Time;
+        var token = sample.Put(
+            new Credential(default, CredentialKind.Token, "ann", "ci", start, start.AddDays(90))
+            {
+                StoredPurpose = purpose,
+                LastUsedAt = isUsed ? start : null,
+            }
+        );
+
+        Assert.Equal(isShown, TokenConditions.Derive(sample.State, start.AddDays(day)).Any());
+        Assert.Equal(isForgotten, TokenConditions.IsForgotten(token, start.AddDays(day)));
+    }
+}
