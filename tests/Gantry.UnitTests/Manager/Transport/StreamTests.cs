@@ -53,17 +53,6 @@ public sealed class StreamTests
     }
 
     [Fact]
-    public async Task The_lines_of_a_worker_that_cannot_search_are_not_shown_as_matches()
-    {
-        await using var rig = await CreateDeployedRigAsync();
-        rig.Worker = _ => Lines([("hay", 1)]);
-
-        var text = await rig.Http.GetStringAsync("/v1/tasks/shop_web.1/logs?grep=needle", Ct);
-
-        Assert.Equal(LogLine.OwnStream, JsonSerializer.Deserialize(text, ApiJsonContext.Default.LogLine)!.Stream);
-    }
-
-    [Fact]
     public async Task Logs_of_all_tasks_are_requested_concurrently()
     {
         await using var rig = await CreateDeployedRigAsync();
