@@ -84,6 +84,7 @@ internal static class WorkerServices
                 ct => options.Manager.ListServiceAddressesAsync(options.Identity.Id, ct),
                 options.Platform.Time
             ))
+            .AddSingleton<TaskRunnerSet>()
             .AddSingleton(provider => new DnsServer(
                 DnsSettings.Default with
                 {
@@ -92,7 +93,8 @@ internal static class WorkerServices
                 options.Platform.Time,
                 new Random(),
                 provider.GetRequiredService<ILogger<DnsServer>>(),
-                provider.GetRequiredService<ClusterNameCache>()
+                provider.GetRequiredService<ClusterNameCache>(),
+                provider.GetRequiredService<TaskRunnerSet>()
             ))
             .AddSingleton(_ => options.Platform.Network.CreatePortRules(options.ClusterId[..RandomId.ShownLength]))
             .AddSingleton<PublishedBackendAddresses>()
@@ -270,6 +272,7 @@ internal static class WorkerServices
             LogSaver = provider.GetRequiredService<ContainerLogSaver>(),
             Published = provider.GetRequiredService<PublishedBackendAddresses>(),
             StartingDnsClients = provider.GetRequiredService<DnsServer>().Starting,
+            Runners = provider.GetRequiredService<TaskRunnerSet>(),
         };
 
     private static IServiceCollection AddUsage(this IServiceCollection services, WorkerOptions options)

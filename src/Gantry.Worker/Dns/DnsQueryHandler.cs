@@ -24,6 +24,9 @@ internal sealed class DnsQueryHandler(
     /// <summary>Null answers only from the networks of this node.</summary>
     public ClusterNameCache? ClusterNames { get; init; }
 
+    /// <summary>Null if no container starts while this server runs.</summary>
+    public IOwnNameSource? OwnNames { get; init; }
+
     public bool IsKnownClient(IPAddress client) => names().FindView(client) is not null;
 
     /// <summary>Answers the query from memory if possible.</summary>
@@ -43,8 +46,11 @@ internal sealed class DnsQueryHandler(
         var table = names();
         var view = table.FindView(client);
         var result = DnsQuery.Read(packet, out query);
-        var decision = DnsAnswerPolicy.Decide(result, query, view, table);
-        if (CanAnswerChange(result, decision, table, client) || MayExistElsewhere(decision, query, client))
+        var ownName = result == QueryParseResult.Query ? FindOwnName(query, client) : null;
+        var decision = ownName?.Decide(query.Type) ?? DnsAnswerPolicy.Decide(result, query, view, table);
+        if (ownName is { Addresses: [] } || CanAnswerChange(result, decision, table, client))
+            return true;
+        if (MayExistElsewhere(decision, query, client))
             return true;
         if (decision is DnsDecision.Forward && upstreams.Find(query, view?.Servers ?? []) is { } known)
         {
@@ -91,10 +97,7 @@ internal sealed class DnsQueryHandler(
     )
     {
         var limit = DnsReplyWriter.GetSizeLimit(query, overTcp);
-        await starting.WaitWhileAsync(
-            () => CanAnswerChange(QueryParseResult.Query, DecideNow(query, client), names(), client),
-            ct
-        );
+        await starting.WaitWhileAsync(() => AwaitsClient(query, client), ct);
         var decision = DecideNow(query, client);
         if (MayExistElsewhere(decision, query, client))
             decision = await ClusterNames!.GetAsync() is { } all
@@ -121,8 +124,16 @@ internal sealed class DnsQueryHandler(
     private DnsDecision DecideNow(in DnsQuery query, IPAddress client)
     {
         var table = names();
-        return DnsAnswerPolicy.Decide(QueryParseResult.Query, query, table.FindView(client), table);
+        return FindOwnName(query, client)?.Decide(query.Type)
+            ?? DnsAnswerPolicy.Decide(QueryParseResult.Query, query, table.FindView(client), table);
     }
+
+    private OwnName? FindOwnName(in DnsQuery query, IPAddress client) =>
+        query.Type is RecordType.A or RecordType.Aaaa ? OwnNames?.FindOwnName(query.Name, client) : null;
+
+    private bool AwaitsClient(in DnsQuery query, IPAddress client) =>
+        FindOwnName(query, client) is { Addresses: [] }
+        || CanAnswerChange(QueryParseResult.Query, DecideNow(query, client), names(), client);
 
     private bool CanAnswerChange(QueryParseResult result, DnsDecision decision, NameTable table, IPAddress client) =>
         result == QueryParseResult.Query

@@ -42,9 +42,18 @@ internal sealed partial class DnsServer : BackgroundService
         TimeProvider time,
         Random random,
         ILogger<DnsServer> log,
-        ClusterNameCache? clusterNames = null
+        ClusterNameCache? clusterNames = null,
+        IOwnNameSource? ownNames = null
     )
-        : this(settings, new ResolvConfReader(settings.ResolvConfPath).GetServers, time, random, log, clusterNames) { }
+        : this(
+            settings,
+            new ResolvConfReader(settings.ResolvConfPath).GetServers,
+            time,
+            random,
+            log,
+            clusterNames,
+            ownNames
+        ) { }
 
     /// <param name="upstreams">Resolvers to use instead of the servers in resolv.conf.</param>
     public DnsServer(
@@ -53,7 +62,8 @@ internal sealed partial class DnsServer : BackgroundService
         TimeProvider time,
         Random random,
         ILogger<DnsServer> log,
-        ClusterNameCache? clusterNames = null
+        ClusterNameCache? clusterNames = null,
+        IOwnNameSource? ownNames = null
     )
     {
         _settings = settings;
@@ -77,6 +87,7 @@ internal sealed partial class DnsServer : BackgroundService
         )
         {
             ClusterNames = clusterNames,
+            OwnNames = ownNames,
         };
     }
 

@@ -86,6 +86,8 @@ internal sealed class NodeNetworkProvisioner(
             || assigned.Stack != stack
         );
 
+    public bool IsInternal(string network) => _assigned.GetValueOrDefault(network) is { Spec.Internal: true };
+
     /// <summary>
     /// Inspects every assigned external network, because others may create, change or remove them at any time.
     /// </summary>

@@ -95,7 +95,7 @@ internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogge
             await context.Engine.Networks.ConnectAsync(
                 attachment.Network,
                 container,
-                ContainerCreateRequestBuilder.BuildAdditionalEndpoint(task, attachment),
+                ContainerCreateRequestBuilder.BuildAdditionalEndpoint(attachment),
                 ct
             );
         }

@@ -23,6 +23,7 @@ internal sealed class TaskContainer(
     private volatile bool _isStale = adopted is not null && adopted.Phase != ContainerPhase.Created;
     private volatile bool _isProcessUnsure;
     private volatile bool _isMissed;
+    private volatile bool _isStarting;
 
     /// <summary>The last known state; null if there is no container. Written only by the runner's own loop.</summary>
     public ObservedTaskContainer? Observed { get; private set; } = adopted;
@@ -34,6 +35,9 @@ internal sealed class TaskContainer(
 
     /// <summary>The process ended while the engine was down: its exit must be read once the engine is back.</summary>
     public bool IsMissed => _isMissed;
+
+    /// <summary>Whether the container may run already, with addresses that <see cref="Observed"/> does not have yet.</summary>
+    public bool IsStarting => _isStarting;
 
     private string IdOrName => Observed?.Id ?? inbox.Assignment.ContainerName;
 
@@ -87,13 +91,18 @@ internal sealed class TaskContainer(
 
         var hasEnded = Run.HasEnded(found);
         Observed = hasEnded ? found with { Addresses = [] } : found;
+        _isStarting = false;
         if (isRunning && !hasEnded)
             Run.IsExitReported = false;
     }
 
     public void RecordCreation(string id) => Observed = new ObservedTaskContainer(id, ContainerPhase.Created);
 
-    public void RecordRemoval() => Observed = null;
+    public void RecordRemoval()
+    {
+        Observed = null;
+        _isStarting = false;
+    }
 
     /// <param name="answeredHttp">Whether the previous process was unhealthy, but still answered.</param>
     public void RecordRestart(bool answeredHttp)
@@ -103,11 +112,21 @@ internal sealed class TaskContainer(
         _run = new ContainerRun(health, ports, context.Processes) { NeedsPostStart = true };
     }
 
-    public Task StartAsync(CancellationToken ct)
+    public async Task StartAsync(CancellationToken ct)
     {
-        if (inbox.Assignment.Container.Networks.Count > 1)
-            return context.StartingDnsClients.TrackAsync(() => context.Engine.Containers.StartAsync(IdOrName, ct));
-        return context.Engine.Containers.StartAsync(IdOrName, ct);
+        _isStarting = true;
+        try
+        {
+            if (inbox.Assignment.Container.Networks.Count > 1)
+                await context.StartingDnsClients.TrackAsync(() => context.Engine.Containers.StartAsync(IdOrName, ct));
+            else
+                await context.Engine.Containers.StartAsync(IdOrName, ct);
+        }
+        catch
+        {
+            _isStarting = false;
+            throw;
+        }
     }
 
     /// <returns>Why the hook has failed, for display; null if it has not.</returns>

@@ -1,3 +1,4 @@
+using System.Net;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
@@ -69,9 +70,14 @@ internal sealed partial class TaskRunner
     /// <inheritdoc cref="TaskContainer.Observed"/>
     public ObservedTaskContainer? Container => _container.Observed;
 
+    /// <summary>The addresses that its container, or that of a <c>pre_start</c> step, has now.</summary>
+    public IReadOnlyList<TaskAddress> CurrentAddresses => _init.Addresses ?? Container?.Addresses ?? [];
+
     /// <summary>The addresses from which the task sends DNS queries.</summary>
-    public IReadOnlyList<TaskAddress> ClientAddresses =>
-        _init.Addresses ?? [.. Container?.Addresses ?? [], .. ReservedAddresses];
+    public IReadOnlyList<TaskAddress> ClientAddresses => CurrentAddresses is [] ? ReservedAddresses : CurrentAddresses;
+
+    /// <inheritdoc cref="TaskContainer.IsStarting"/>
+    public bool IsStarting => _container.IsStarting;
 
     /// <inheritdoc cref="TaskContainer.IsMissed"/>
     public bool IsMissed => _container.IsMissed;
@@ -85,6 +91,13 @@ internal sealed partial class TaskRunner
     /// <summary>The addresses that its exited container will need again.</summary>
     public IReadOnlyList<TaskAddress> ReservedAddresses =>
         IsActive && Container is { Addresses: [] } ? _restarter.Addresses : [];
+
+    /// <summary>Returns its container's addresses on the network that Docker would choose: the first that is not internal.</summary>
+    public List<IPAddress> ListOwnAddresses()
+    {
+        var byNetwork = (Container?.Addresses ?? []).GroupBy(own => own.Network, own => IPAddress.Parse(own.Address));
+        return byNetwork.MinBy(network => _context.Networks.IsInternal(network.Key))?.ToList() ?? [];
+    }
 
     /// <summary>Whether a task that depends on this one has reason to wait for it.</summary>
     public bool IsAboutToReach(DependencyCondition condition)

@@ -55,7 +55,7 @@ internal sealed record TaskRunnerContext(
 
     public required StartingDnsClients StartingDnsClients { get; init; }
 
-    public TaskRunnerSet Runners { get; } = new();
+    public TaskRunnerSet Runners { get; init; } = new();
 
     public StorageHandoverCheck Handover => new(Engine, ClusterId, Runners);
 

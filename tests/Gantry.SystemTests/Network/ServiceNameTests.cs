@@ -59,6 +59,35 @@ public sealed class ServiceNameTests(SharedServer shared) : IClassFixture<Shared
     }
 
     [Fact]
+    public async Task The_first_replica_finds_its_service_again_after_it_was_scaled_up()
+    {
+        const string Lookup = "nslookup -type=a web | awk '/^Address/ { last = $2 } END { print last }'";
+        var ct = TestContext.Current.CancellationToken;
+        var stack = RandomStack.CreateName("scaled");
+        await File.WriteAllTextAsync(
+            Path.Combine(_server.Folder, "compose.yaml"),
+            "services: {web: {image: 'busybox:1.36', command: [sleep, '3600'], stop_grace_period: 0s}}",
+            ct
+        );
+        (await RunAsync(ct, "deploy", stack, "--yes")).ExpectSuccess();
+        var own = await ExecuteAsync(1, "hostname -i");
+        Assert.Equal(own, await ExecuteAsync(1, Lookup));
+
+        (await RunAsync(ct, "service", "scale", $"{stack}_web=3")).ExpectSuccess();
+
+        Assert.Equal(own, await ExecuteAsync(1, "hostname -i"));
+        Assert.Equal(await ExecuteAsync(2, Lookup), await ExecuteAsync(1, Lookup));
+        (await RunAsync(ct, "stack", "rm", stack, "--yes")).ExpectSuccess();
+
+        async Task<string> ExecuteAsync(int slot, string script)
+        {
+            var result = await RunAsync(ct, "exec", $"{stack}_web.{slot}", "sh", "-c", script);
+            result.ExpectSuccess();
+            return result.Output.Trim();
+        }
+    }
+
+    [Fact]
     public async Task Services_with_dots_and_capitals_find_each_other_and_every_command_finds_them()
     {
         var ct = TestContext.Current.CancellationToken;

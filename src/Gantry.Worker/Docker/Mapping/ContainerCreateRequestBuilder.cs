@@ -44,19 +44,17 @@ internal static class ContainerCreateRequestBuilder
             MacAddress = spec.MacAddress ?? first?.MacAddress,
             ExposedPorts = BuildExposedPorts(spec),
             HostConfig = HostConfigBuilder.Build(spec, resolvers, first?.Network),
-            NetworkingConfig = first is null ? null : new NetworkingConfig(BuildEndpoints(task, first)),
+            NetworkingConfig = first is null ? null : new NetworkingConfig(BuildEndpoints(first)),
         };
     }
 
     /// <summary>
     /// Sets no aliases: the engine's resolver would answer them itself without asking ours, and aliases cannot be
-    /// changed on a running container. A link is an alias that only this container sees. With one to itself, a program can
-    /// listen on the name of its service, as it can with Compose.
+    /// changed on a running container.
     /// </summary>
-    private static EndpointSettings BuildEndpoint(AssignedTask task, NetworkAttachment attachment) =>
+    private static EndpointSettings BuildEndpoint(NetworkAttachment attachment) =>
         new()
         {
-            Links = task.IsOnlyReplica ? [$"{task.ContainerName}:{task.Service}"] : null,
             Addresses = attachment is { Ipv4Address: null, Ipv6Address: null, LinkLocalIps.Count: 0 }
                 ? null
                 : new EndpointAddresses
@@ -80,16 +78,14 @@ internal static class ContainerCreateRequestBuilder
     /// Settings for a network that the container joins after its creation. On the first network, the MAC address is the
     /// container's own, which every engine accepts.
     /// </summary>
-    public static EndpointSettings BuildAdditionalEndpoint(AssignedTask task, NetworkAttachment attachment) =>
-        BuildEndpoint(task, attachment) with
+    public static EndpointSettings BuildAdditionalEndpoint(NetworkAttachment attachment) =>
+        BuildEndpoint(attachment) with
         {
             MacAddress = attachment.MacAddress,
         };
 
-    private static Dictionary<string, EndpointSettings> BuildEndpoints(
-        AssignedTask task,
-        NetworkAttachment attachment
-    ) => new() { [attachment.Network] = BuildEndpoint(task, attachment) };
+    private static Dictionary<string, EndpointSettings> BuildEndpoints(NetworkAttachment attachment) =>
+        new() { [attachment.Network] = BuildEndpoint(attachment) };
 
     private static HealthcheckConfig BuildHealthCheck(HealthCheck check) =>
         new()

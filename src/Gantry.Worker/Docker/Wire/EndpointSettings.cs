@@ -13,8 +13,6 @@ internal sealed record EndpointSettings
     [JsonPropertyName("IPAMConfig")]
     public EndpointAddresses? Addresses { get; init; }
 
-    public IReadOnlyList<string>? Links { get; init; }
-
     public IReadOnlyList<string>? Aliases { get; init; }
 
     public string? MacAddress { get; init; }

@@ -1,3 +1,4 @@
+using System.Net;
 using Gantry.Model.Networks;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
@@ -354,6 +355,35 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         await WorkerNode.WaitUntilAsync(() => _worker.Moved.Count > 0);
 
         Assert.Equal("web", Assert.Single(_worker.Moved[^1]).Service);
+    }
+
+    [Fact]
+    public async Task The_name_of_a_service_is_that_of_its_only_replica_until_it_is_scaled_up()
+    {
+        var only = _worker.NewTask(spec: On(Front)) with { IsOnlyReplica = true };
+        var client = _worker.NewTask(spec: On(Front)) with { Service = "client" };
+        var runners = _worker.Node.Runners;
+        _worker.Node.Networks.Assign([Front]);
+        await StartAsync(Full(client));
+        var other = GetAddress(await _worker.ReachesAsync(client, TaskState.Running));
+        _worker.Engine.Gate.Duration = call => TimeSpan.FromSeconds(call.Operation == "start container" ? 1 : 0);
+
+        await _worker.Tasks.PostAsync(new NodeTaskReconcilerMessage.AssignmentsReceived(Full(client, only)), Ct);
+
+        // Only an address that no container is known to have waits for the start.
+        await WorkerNode.WaitUntilAsync(() =>
+            runners.FindOwnName("web", IPAddress.Parse("10.128.0.99")) is { Addresses: [] }
+        );
+        Assert.Null(runners.FindOwnName("web", other));
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(only.Id)?.State == TaskState.Running);
+        var own = GetAddress(_worker.FindStatus(only.Id)!);
+        Assert.Equal([own], runners.FindOwnName("WEB", own)?.Addresses);
+
+        var scaled = Full(client, only with { IsOnlyReplica = false });
+        await _worker.Tasks.PostAsync(new NodeTaskReconcilerMessage.AssignmentsReceived(scaled), Ct);
+        await WorkerNode.WaitUntilAsync(() => runners.FindOwnName("web", own) is null);
+
+        static IPAddress GetAddress(ObservedTaskStatus status) => IPAddress.Parse(status.Addresses[0].Address);
     }
 
     public ValueTask DisposeAsync() => _worker.DisposeAsync();
