@@ -99,11 +99,8 @@ public sealed record AssignedTask(
     /// <summary>The ports of its service's routes, for <see cref="ObservedTaskStatus.Ports"/>; null without routes.</summary>
     public IReadOnlyList<int>? RoutePorts { get; init; }
 
-    /// <summary>
-    /// Whether another service uses its network, and may be what listens on <see cref="RoutePort"/>. False once the data of that
-    /// service is on another node.
-    /// </summary>
-    public bool HasNetworkSidecar { get; init; }
+    /// <summary>How many running tasks use its network. One of them may be what listens on <see cref="RoutePort"/>.</summary>
+    public int NetworkSidecars { get; init; }
 
     /// <summary>Whether its service has one replica and a virtual address. The container then resolves that name to itself.</summary>
     public bool IsOnlyReplica { get; init; }

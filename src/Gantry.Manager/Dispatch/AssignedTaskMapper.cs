@@ -37,7 +37,7 @@ internal static class AssignedTaskMapper
             StartTimeout = FindStartTimeout(task, service),
             RoutePort = service?.FileSpec.FindMainPort(),
             RoutePorts = FindRoutePorts(service),
-            HasNetworkSidecar = HasNetworkSidecar(state, service, task),
+            NetworkSidecars = CountNetworkSidecars(state, service, task),
             IsOnlyReplica = IsOnlyReplica(service),
             KeepsAnonymousVolumes = task.Run is null,
             NeedsExclusiveStorage = service is not null && StorageSharing.NeedsHandover(service),
@@ -191,13 +191,14 @@ internal static class AssignedTaskMapper
             ? AssignedTask.FormatContainerName(host.Stack, host.Service, host.Slot, host.Id)
             : null;
 
-    private static bool HasNetworkSidecar(Snapshot state, Service? service, ServiceTask task)
+    private static int CountNetworkSidecars(Snapshot state, Service? service, ServiceTask host)
     {
         if (service?.FileSpec.FindMainPort() is null)
-            return false;
-        var sidecars = state.GetNetworkSidecars(service).ToList();
-        var homes = sidecars.Select(sidecar => state.FindAvailableUse(sidecar, task.Slot)?.FindHome(node: null));
-        return sidecars.Count > 0 && homes.All(home => home is null || home.Node == task.NodeId);
+            return 0;
+        return state
+            .GetNetworkSidecars(service)
+            .SelectMany(sidecar => state.GetTasks(sidecar.Id))
+            .Count(task => task.HostTask == host.Id && task.State == TaskState.Running);
     }
 
     private static bool IsOnlyReplica(Service? service) =>

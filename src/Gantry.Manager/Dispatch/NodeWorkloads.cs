@@ -69,6 +69,20 @@ internal sealed record NodeWorkloads
             .Select(task => task.NodeId)
             .OfType<NodeId>();
 
+    /// <summary>Returns the tasks of a node that differ, with their hosts and sidecars.</summary>
+    private static HashSet<TaskId> FindChangedTasks(SnapshotChanges changes, NodeId node)
+    {
+        var tasks = changes.After.GetTasksOnNode(node);
+        var different = new HashSet<ServiceTask>(tasks, ReferenceEqualityComparer.Instance);
+        different.SymmetricExceptWith(changes.Before.GetTasksOnNode(node));
+
+        var changed = different.Select(task => task.Id).ToHashSet();
+        changed.UnionWith(different.Select(task => task.HostTask).OfType<TaskId>());
+        var sidecars = tasks.Where(task => task.HostTask is { } host && changed.Contains(host)).ToList();
+        changed.UnionWith(sidecars.Select(task => task.Id));
+        return changed;
+    }
+
     private NodeWorkloads UpdateTasks(SnapshotChanges changes)
     {
         var state = changes.After;
@@ -83,10 +97,10 @@ internal sealed record NodeWorkloads
         var inTransition = ImmutableHashSet.CreateBuilder<NodeId>();
         foreach (var node in nodes)
         {
-            var before = changes.Before.GetTasksOnNode(node).ToHashSet(ReferenceEqualityComparer.Instance);
+            var changed = FindChangedTasks(changes, node);
             byNode[node] = GetForNode(node)
                 .WithTasks(state, node, task =>
-                    stacks.Contains(task.Stack) || NodeWorkload.IsInTransition(task) || !before.Contains(task)
+                    stacks.Contains(task.Stack) || NodeWorkload.IsInTransition(task) || changed.Contains(task.Id)
                 );
             if (state.GetTasksOnNode(node).Any(NodeWorkload.IsInTransition))
                 inTransition.Add(node);

@@ -172,7 +172,7 @@ internal sealed class RestartPreparer(TaskRunnerContext context)
         Engine.Networks.ConnectAsync(
             attachment.Network,
             container,
-            ContainerCreateRequestBuilder.BuildAdditionalEndpoint(task, attachment),
+            ContainerCreateRequestBuilder.BuildAdditionalEndpoint(attachment),
             ct
         );
 }

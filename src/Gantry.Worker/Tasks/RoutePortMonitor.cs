@@ -10,15 +10,12 @@ internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider t
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>A sidecar moves only after the old task has stopped, so a wait for its port would never end.</summary>
-    private static readonly TimeSpan SidecarTimeout = TimeSpan.FromSeconds(30);
-
     /// <summary>Runtimes such as gVisor and Kata have their own network stack, whose sockets the host does not see.</summary>
     private static readonly string?[] HostKernelRuntimes = [null, "runc", "crun", "nvidia"];
 
     private long? _waitingSince;
     private int? _openedMainPort;
-    private bool _hadSidecar;
+    private int _sidecars;
     private TaskPorts? _ports;
 
     /// <summary>When to check again: after a tenth of the wait so far. Null if no port was closed.</summary>
@@ -44,7 +41,7 @@ internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider t
         var wanted = (task.RoutePorts ?? []).Append(routePort).Select(declared.Resolve).OfType<int>().ToHashSet();
         if (!HasListenedOnAll(wanted))
             _ports = Read(task, container, wanted) ?? _ports;
-        if (_ports?.IsListening(routePort) == true || IsLeftToSidecar(task))
+        if (_ports?.IsListening(routePort) == true)
             _openedMainPort ??= mainPort;
         _waitingSince = HasListenedOnAll(wanted) ? null : _waitingSince ?? time.GetTimestamp();
         return status with { IsPortClosed = _openedMainPort is null, Ports = _ports };
@@ -52,7 +49,8 @@ internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider t
 
     private void ForgetOutdated(AssignedTask task, int? mainPort)
     {
-        if (_hadSidecar && !task.HasNetworkSidecar)
+        // The port may have been that of the sidecar which has stopped.
+        if (task.NetworkSidecars < _sidecars)
         {
             _ports = null;
             _openedMainPort = null;
@@ -60,7 +58,7 @@ internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider t
 
         if (HasOtherMainPort(task, mainPort))
             _openedMainPort = null;
-        _hadSidecar = task.HasNetworkSidecar;
+        _sidecars = task.NetworkSidecars;
     }
 
     private bool HasListenedOnAll(HashSet<int> wanted) => _ports is not null && wanted.IsSubsetOf(_ports.Listening);
@@ -83,9 +81,6 @@ internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider t
             Exposed = container.ExposedPorts,
         };
     }
-
-    private bool IsLeftToSidecar(AssignedTask task) =>
-        task.HasNetworkSidecar && _waitingSince is { } since && time.GetElapsedTime(since) >= SidecarTimeout;
 
     // A port that the service has given up still counts: the task serves it until its replacement listens on the new one.
     private bool HasOtherMainPort(AssignedTask task, int? mainPort) =>

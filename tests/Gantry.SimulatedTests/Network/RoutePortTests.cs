@@ -50,22 +50,6 @@ public sealed class RoutePortTests
     }
 
     [Fact]
-    public async Task A_service_whose_sidecar_listens_stops_waiting_for_the_port()
-    {
-        const string Stack = """
-            services:
-              vpn: {image: 'sim:runs', environment: {VERSION: old}, ports: ['8080:80']}
-              app: {image: 'sim:runs', network_mode: 'service:vpn'}
-            """;
-        await using var cluster = await StartAsync();
-        await cluster.DeployAsync("shop", Stack);
-
-        await cluster.DeployAsync("shop", Stack.Replace("old", "slow", StringComparison.Ordinal), "--timeout 2m");
-
-        Assert.Equal("slow", Assert.Single(cluster.RunningContainers("shop_vpn")).GetVariable("VERSION"));
-    }
-
-    [Fact]
     public async Task A_release_with_a_limit_of_errors_says_that_it_had_no_requests_to_judge()
     {
         await using var cluster = await StartAsync();

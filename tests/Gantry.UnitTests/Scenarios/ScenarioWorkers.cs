@@ -28,9 +28,6 @@ internal sealed class ScenarioWorkers(
     private static readonly TimeSpan WarmUpTime = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan LateListenTime = TimeSpan.FromSeconds(8);
 
-    /// <summary>As in the worker's <c>RoutePortMonitor</c>.</summary>
-    private static readonly TimeSpan SidecarTimeout = TimeSpan.FromSeconds(30);
-
     private int _addresses;
 
     /// <summary>Selects the tasks that exit with 1 as soon as they run, whatever their image.</summary>
@@ -168,7 +165,7 @@ internal sealed class ScenarioWorkers(
                 IsPortClosed = true,
                 Ports = new TaskPorts(),
             },
-            (TaskState.Running, "server" or "late" or "behind") => CheckPort(task, image),
+            (TaskState.Running, "server" or "late" or "behind") => CheckPort(task),
             (TaskState.Running, "warm") => CheckHealth(task),
             (TaskState.Ready, "checked" or "warm") => CreateRunningStatus(task) with { Health = TaskHealth.Starting },
             (TaskState.Ready, _) => CreateRunningStatus(task),
@@ -178,12 +175,16 @@ internal sealed class ScenarioWorkers(
         };
     }
 
-    private ObservedTaskStatus? CheckPort(ServiceTask task, string image)
+    private ObservedTaskStatus? CheckPort(ServiceTask task)
     {
-        var status = Now(task, TaskState.Running, "Running.") with { IsPortClosed = false };
-        if (task.Observed.Ports is { Listening: [] } && IsListening(store.Current, task))
-            return status with { Ports = new TaskPorts { Listening = [80] } };
-        return task.Observed.IsPortClosed && image == "behind" && GetUptime(task) >= SidecarTimeout ? status : null;
+        var isListening = IsListening(store.Current, task);
+        if (isListening != task.Observed.IsPortClosed)
+            return null;
+        return Now(task, TaskState.Running, "Running.") with
+        {
+            IsPortClosed = !isListening,
+            Ports = new TaskPorts { Listening = isListening ? [80] : [] },
+        };
     }
 
     private ObservedTaskStatus? CheckHealth(ServiceTask task) =>

@@ -1,3 +1,4 @@
+using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Orchestration.Reconcile;
@@ -16,13 +17,18 @@ internal abstract record ReplacementStep
 
     /// <summary>The new task will not serve unless something else changes.</summary>
     /// <param name="Task">The new task.</param>
-    public sealed record GiveUp(ReplacementObstacle Why, ServiceTask Task) : ReplacementStep;
+    public sealed record GiveUp(ReplacementObstacle Why, ServiceTask Task) : ReplacementStep
+    {
+        /// <summary>A dependency may only be moving itself, so a drain waits for it unless the user has accepted an outage.</summary>
+        public bool StopsOldTaskInDrain(Node drained) =>
+            drained.IsDrainForced || Why != ReplacementObstacle.Prerequisite;
+    }
 }
 
 /// <summary>Why the new task of a slot cannot take over yet.</summary>
 internal enum ReplacementObstacle
 {
-    /// <summary>It has no node.</summary>
+    /// <summary>It has no node, or cannot run on the one that it needs.</summary>
     Placement,
 
     Failure,

@@ -101,6 +101,11 @@ internal static class ServiceStartPrerequisiteCheck
         {
             DependencyCondition.Started => tasks.Any(HasStarted),
 
+            // Each task of a sidecar waits for its own host.
+            DependencyCondition.Healthy when service.Container.SidecarOf == other.Name => tasks.Exists(t =>
+                t.IsInService
+            ),
+
             // A version that has run is being replaced, perhaps after the loss of a node that had one of the other's replicas too.
             DependencyCondition.Healthy => tasks.Count(t => t.IsInService) >= desired
                 || (HasRun(state, service) && tasks.Exists(t => t.IsInService)),

@@ -1,52 +1,160 @@
+using Gantry.Manager.Orchestration.Reconcile.Rollouts;
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Orchestration.Reconcile;
 
 /// <summary>
-/// Services whose tasks use the namespaces or unnamed volumes of another service's tasks
-/// (<c>network_mode: service:vpn</c>), slot by slot: each runs on the node of its host task, starts after it, and is
-/// replaced when that one is.
+/// Gives each task of a host service a task of its sidecar, which uses its namespaces or unnamed volumes
+/// (<c>network_mode: service:vpn</c>). Valid for one round.
 /// </summary>
-internal static class SidecarReconciler
+/// <remarks>
+/// While the host task of a slot is replaced, the slot has two hosts:
+/// <list type="number">
+/// <item>A sidecar that may run twice starts beside the new host, and stops with the old one.</item>
+/// <item>Any other is prepared there. It moves when the old host stops or loses its traffic, or when the new host waits for a port that may be the sidecar's.</item>
+/// </list>
+/// </remarks>
+/// <param name="canStart">Whether the sidecar has what it needs to start.</param>
+internal sealed class SidecarReconciler(
+    ReconcileContext context,
+    Service service,
+    bool canStart,
+    Lazy<DisruptionBudget> budget
+)
 {
     public static bool IsOne(Service service) => service.Spec.Container.SidecarOf is not null;
 
-    /// <summary>
-    /// The running task of the same slot, or on the same node for global services. Null while there is none, and for a
-    /// service that is not a sidecar.
-    /// </summary>
-    /// <remarks>
-    /// Reads the state only for sidecars: a snapshot after each new task made a service with many of them slow to
-    /// create.
-    /// </remarks>
+    /// <summary>Returns the newest running host task of the slot. Null while there is none, and for a service that is no sidecar.</summary>
+    /// <remarks>Reads the state only for sidecars: a snapshot after each new task makes a large service slow to create.</remarks>
     public static ServiceTask? FindHostTask(ReconcileContext context, Service service, SlotTasks slot) =>
-        service.Spec.Container.SidecarOf is { } name
-        && context.Tx.State.FindService(service.Stack, name) is { IsRemoved: false } host
-            ? context
-                .Tx.State.GetTasks(host.Id)
-                .Where(t =>
-                    t is { IsLive: true, State: TaskState.Running, Observed.HasExited: false }
-                    && t.Slot == slot.Slot
-                    && (slot.Node is null || t.NodeId == slot.Node)
-                )
-                .MaxBy(t => (t.Revision == host.Revision, t.CreatedAt))
-            : null;
+        IsOne(service) ? ListHostTasks(context.Tx.State, service, slot).Find(IsRunning) : null;
 
     /// <summary>
-    /// Stops tasks whose host task has gone: they have lost its network, or would keep its volumes from being removed.
+    /// Whether tasks of the sidecar's host service are being replaced. An update of the sidecar waits for that: each new host
+    /// gets the new version anyway.
     /// </summary>
-    /// <param name="now">The slot afterwards.</param>
-    /// <returns>Whether there is a task to run beside.</returns>
-    public static bool Follow(ReconcileContext context, Service service, SlotTasks slot, out SlotTasks now)
+    public static bool IsHostChanging(ReconcileContext context, Service service)
     {
-        foreach (
-            var task in slot
-                .Tasks.Where(t => t.IsLive && !(t.HostTask is { } id && context.Tx.Find(id) is { IsLive: true }))
-                .ToList()
-        )
-            context.Stop(task);
-        now = slot.Reload(context, service.Id);
-        return FindHostTask(context, service, slot) is not null;
+        // An update of the host that fails in this round still counts, because its stack is rolled back only afterwards.
+        var state = context.Tx.Base;
+        if (!IsOne(service) || FindHost(state, service) is not { } host)
+            return false;
+        if (host.Rollout is { IsPaused: false } && !RolloutProgressLimit.HasStepsLeft(host, host.Rollout))
+            return true;
+        return SlotTasks
+            .ListForService(state, host)
+            .Any(slot => slot.Tasks.Count(task => task.IsLive && task.HoldsResources) > 1);
+    }
+
+    /// <summary>Whether its host task only stays for a rollback, after the switch of a blue-green release.</summary>
+    public static bool IsBesideKeptHost(Snapshot state, ServiceTask task) =>
+        task.HostTask is { } id
+        && state.Find(id) is { } host
+        && state.Find(host.ServiceId) is { } owner
+        && owner.ServingRevision == owner.Revision
+        && host.Revision != owner.Revision;
+
+    /// <param name="reconcile">Reconciles the tasks beside one host, as the slot of any other service.</param>
+    /// <returns>The whole slot afterwards; null if no host task runs.</returns>
+    public SlotTasks? Apply(SlotTasks slot, Action<SlotTasks> reconcile)
+    {
+        slot = StopOrphans(slot);
+        var started = ListHostTasks(context.Tx.State, service, slot).FindAll(host => host.State == TaskState.Running);
+        if (!started.Exists(IsRunning))
+            return null;
+
+        var newest = started[0];
+        var next = slot.GetBeside(newest).Tasks.LastOrDefault(task => task.IsLive);
+        var runsTwice = StartFirstPolicy.CanRunTwice(context.Tx.State, service, next);
+        if (!runsTwice && next is not null)
+            slot = HandOver(slot, newest, next);
+
+        // Only a prepared task knows whether it takes over a database.
+        var mayOverlap = runsTwice && next?.State >= TaskState.Ready;
+        var served = runsTwice ? started : [newest];
+        foreach (var host in served.Where(IsRunning))
+        {
+            var runsElsewhere = slot.Tasks.Any(task => task.HostTask != host.Id && MayRun(task));
+            var isHeld = AwaitsHealth(host) || (runsElsewhere && !mayOverlap);
+            reconcile(slot.GetBeside(host) with { IsHeld = isHeld });
+            slot = slot.Reload(context, service.Id);
+        }
+
+        return slot;
+    }
+
+    private static Service? FindHost(Snapshot state, Service service) =>
+        state.FindService(service.Stack, service.Spec.Container.SidecarOf!) is { IsRemoved: false } host ? host : null;
+
+    /// <summary>Returns the live tasks of the same slot, or on the same node for global services. The newest comes first.</summary>
+    private static List<ServiceTask> ListHostTasks(Snapshot state, Service service, SlotTasks slot)
+    {
+        if (FindHost(state, service) is not { } host)
+            return [];
+        return state
+            .GetTasks(host.Id)
+            .Where(task => task.IsLive && task.Slot == slot.Slot && (slot.Node is null || task.NodeId == slot.Node))
+            .OrderByDescending(task => (task.Revision == host.Revision, task.CreatedAt))
+            .ToList();
+    }
+
+    private static bool IsRunning(ServiceTask host) => host is { State: TaskState.Running, Observed.HasExited: false };
+
+    private static bool MayRun(ServiceTask task) => !task.IsOver && task.Desired != DesiredTaskState.Ready;
+
+    // That another task of the host service is healthy is not enough: a VPN must be up in this network.
+    private bool AwaitsHealth(ServiceTask host) =>
+        !host.IsInService
+        && service.Spec.DependsOn.Any(dependency =>
+            dependency.Service == host.Service && dependency.Condition == DependencyCondition.Healthy
+        );
+
+    /// <summary>Stops tasks whose host has gone: they have lost its network, or would keep its volumes from being removed.</summary>
+    private SlotTasks StopOrphans(SlotTasks slot)
+    {
+        foreach (var task in slot.Tasks.Where(task => task.IsLive))
+        {
+            var hasHost = task.HostTask is { } id && context.Tx.Find(id) is { IsLive: true };
+            if (!hasHost)
+                context.Stop(task);
+        }
+
+        return slot.Reload(context, service.Id);
+    }
+
+    /// <summary>Stops the tasks beside older hosts that must make way for <paramref name="next"/>.</summary>
+    private SlotTasks HandOver(SlotTasks slot, ServiceTask host, ServiceTask next)
+    {
+        foreach (var old in slot.Tasks.Where(task => task.IsLive && task.HostTask != host.Id))
+        {
+            var isDue = IsNeededBy(host) || IsBesideKeptHost(context.Tx.State, old);
+            var mustStop = old.State < TaskState.Running || (isDue && CanMakeWay(slot, old, next));
+            if (mustStop && budget.Value.TryReserveStop(old))
+                context.Stop(old);
+        }
+
+        return slot.Reload(context, service.Id);
+    }
+
+    /// <summary>Whether the new host would wait for ever without this sidecar. One that crashes at once does not get it.</summary>
+    private bool IsNeededBy(ServiceTask host)
+    {
+        if (service.Container.Namespaces?.NetworkService is null || !RolloutReconciler.AwaitsPort(context, host))
+            return false;
+        var stableAt = host.GetStableTime(TaskStabilityCheck.MinStableTime);
+        return stableAt is not null && context.HasPassed(service.Id, service.Stack, stableAt.Value);
+    }
+
+    private bool CanMakeWay(SlotTasks slot, ServiceTask old, ServiceTask next)
+    {
+        var step = new SlotReplacement(context.Tx.State, service, canStart, context.Now).Decide(slot, old, next);
+        if (step is not ReplacementStep.GiveUp obstacle)
+            return step is ReplacementStep.StopOld;
+        return context.Tx.State.Find(old.NodeId!.Value) is { Availability: NodeAvailability.Drain } node
+            && obstacle.StopsOldTaskInDrain(node);
     }
 }

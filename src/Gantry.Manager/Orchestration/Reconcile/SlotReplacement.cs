@@ -51,7 +51,7 @@ internal sealed record SlotReplacement(Snapshot State, Service Service, bool Can
 
     /// <summary>Whether the new task goes into service before the old one stops.</summary>
     public static bool StartsFirst(Snapshot state, Service service, ServiceTask old, ServiceTask next) =>
-        old.Revision == next.Revision
+        old.Revision == next.Revision && !SidecarReconciler.IsOne(service)
             ? StartFirstPolicy.IsSafe(service)
             : StartFirstPolicy.ShouldStartFirst(state, service, next);
 
@@ -66,7 +66,7 @@ internal sealed record SlotReplacement(Snapshot State, Service Service, bool Can
                 : new ReplacementStep.GiveUp(ReplacementObstacle.Failure, failed);
         }
 
-        if (next.NodeId is null && next.Observed.IsUnschedulable)
+        if (next.Observed.IsUnschedulable)
             return new ReplacementStep.GiveUp(ReplacementObstacle.Placement, next);
         if (next.NodeId is null)
             return new ReplacementStep.Wait(ReplacementObstacle.Placement);

@@ -10,6 +10,12 @@ namespace Gantry.Manager.Orchestration.Reconcile;
 /// <param name="Node">The node; set only for a global service.</param>
 internal sealed record SlotTasks(int Slot, NodeId? Node, IReadOnlyList<ServiceTask> Tasks)
 {
+    /// <summary>For a sidecar, the host task that these tasks run beside. Null: the whole slot.</summary>
+    public ServiceTask? Host { get; private init; }
+
+    /// <summary>Whether these tasks must not start yet, because of their <see cref="Host"/> or a task beside another one.</summary>
+    public bool IsHeld { get; init; }
+
     /// <summary>The live task of the service's current revision. While it moves, that is the one which serves.</summary>
     public ServiceTask? FindCurrent(int revision) =>
         Tasks.FirstOrDefault(t => t.IsInService && t.Revision == revision)
@@ -94,8 +100,17 @@ internal sealed record SlotTasks(int Slot, NodeId? Node, IReadOnlyList<ServiceTa
                     .Select(t => t.Id)
                     .Union(context.Created.GetValueOrDefault((service, Slot, Node)) ?? [])
                     .Select(context.Tx.Find)
-                    .OfType<ServiceTask>(),
+                    .OfType<ServiceTask>()
+                    .Where(task => Host is null || task.HostTask == Host.Id),
             ]),
+        };
+
+    /// <summary>Returns the part of a sidecar's slot that runs beside one host task.</summary>
+    public SlotTasks GetBeside(ServiceTask host) =>
+        this with
+        {
+            Host = host,
+            Tasks = [.. Tasks.Where(task => task.HostTask == host.Id)],
         };
 
     /// <param name="tasks">The tasks, in any order.</param>

@@ -23,9 +23,10 @@ internal static class StartFirstPolicy
     /// that no other replica writes to can only be held by one of them. If the file names no order, they also do not
     /// share other data, a job, or the node of a global service.
     /// </summary>
-    public static bool ShouldStartFirst(Service service) =>
-        !SidecarReconciler.IsOne(service)
-        && !ExclusiveResourceHandover.HasAny(service.Container)
+    public static bool ShouldStartFirst(Service service) => !SidecarReconciler.IsOne(service) && CanRunTwice(service);
+
+    private static bool CanRunTwice(Service service) =>
+        !ExclusiveResourceHandover.HasAny(service.Container)
         && StorageSharing.FindExclusiveReason(service) is null
         && (
             service.UpdatePolicy.Order is { } order
@@ -70,13 +71,16 @@ internal static class StartFirstPolicy
     /// the old and the new task. Only the node sees a database that the file does not show.
     /// </summary>
     public static bool ShouldStartFirst(Snapshot state, Service service, ServiceTask next) =>
-        ShouldStartFirst(service)
-        && !next.Observed.TakesOverDatabase
-        && (
-            service.UpdatePolicy.Order is not null
-            || next.NodeId is not { } id
-            || state.Find(id) is not { } node
-            || next.Reservation.MemoryBytes == 0
-            || state.GetReservedResources(id).MemoryBytes <= node.Facts.MemoryBytes
-        );
+        !SidecarReconciler.IsOne(service) && CanRunTwice(state, service, next);
+
+    /// <summary>The same decision for a sidecar, whose old and new task can only run at once beside different hosts.</summary>
+    /// <param name="next">Null if the new task does not exist yet.</param>
+    public static bool CanRunTwice(Snapshot state, Service service, ServiceTask? next)
+    {
+        if (!CanRunTwice(service) || next is { Observed.TakesOverDatabase: true })
+            return false;
+        if (service.UpdatePolicy.Order is not null || next is not { NodeId: { } id, Reservation.MemoryBytes: > 0 })
+            return true;
+        return state.Find(id) is not { } node || state.GetReservedResources(id).MemoryBytes <= node.Facts.MemoryBytes;
+    }
 }

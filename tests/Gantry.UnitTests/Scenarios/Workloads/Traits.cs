@@ -21,4 +21,10 @@ public enum Traits
     ListeningSidecar = 1 << 7,
     SidecarWithVolume = 1 << 8,
     SharedTmpfs = 1 << 9,
+
+    /// <summary>Each deploy changes the sidecar too.</summary>
+    ChangingSidecar = 1 << 10,
+
+    /// <summary>The sidecar starts only while its service is healthy.</summary>
+    DependentSidecar = 1 << 11,
 }

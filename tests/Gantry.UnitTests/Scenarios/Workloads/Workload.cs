@@ -19,8 +19,11 @@ internal sealed record Workload(Traits Traits)
             Traits.Sidecar,
             Traits.ListeningSidecar,
             Traits.SidecarWithVolume,
+            Traits.ListeningSidecar | Traits.SidecarWithVolume,
             Traits.SharedTmpfs,
         ],
+        [Traits.None, Traits.ChangingSidecar],
+        [Traits.None, Traits.DependentSidecar],
     ];
 
     public int Replicas => Has(Traits.Replicated) ? 3 : 1;
@@ -64,13 +67,21 @@ internal sealed record Workload(Traits Traits)
         if (Has(Traits.Dependency))
             file.AppendLine("  db: {image: warm, healthcheck: {test: [CMD, check]}}");
         if (HasSidecar)
-            file.AppendLine(
-                $"  helper: {{image: app, network_mode: 'service:web', volumes: [{(Has(Traits.SidecarWithVolume) ? "'state:/state'" : "")}]}}"
-            );
+            file.AppendLine(FormatSidecar(version));
         if (Has(Traits.SharedTmpfs))
             file.AppendLine("  helper: {image: app, volumes: ['socket:/socket']}");
         return file.ToString();
     }
+
+    private string FormatSidecar(int version) =>
+        $$"""
+              helper:
+                image: app
+                network_mode: service:web
+                environment: {VERSION: '{{(Has(Traits.ChangingSidecar) ? version : 0)}}'}
+                volumes: [{{(Has(Traits.SidecarWithVolume) ? "'state:/state'" : "")}}]
+                depends_on: { {{(Has(Traits.DependentSidecar) ? "web: {condition: service_healthy}" : "")}} }
+            """;
 
     private string GetImage()
     {

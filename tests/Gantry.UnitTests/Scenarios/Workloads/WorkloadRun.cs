@@ -161,8 +161,11 @@ internal sealed class WorkloadRun(
     /// <summary>Whether a new task can serve before the old one of its slot stops.</summary>
     private bool CanOverlap()
     {
-        // A sidecar follows its service only after the old task has stopped.
-        if (workload.Has(Traits.Volume | Traits.ListeningSidecar))
+        if (workload.Has(Traits.Volume))
+            return false;
+
+        // What listens is the sidecar, and it cannot run twice.
+        if (workload.Has(Traits.ListeningSidecar) && workload.Has(Traits.SidecarWithVolume))
             return false;
 
         // The only replica would share its socket with its replacement.

@@ -38,6 +38,13 @@ public sealed class WorkloadTests
     // A group moves for the constraint of any member, but never away from a member's data.
     [InlineData(Traits.SharedTmpfs, Trigger.LabelChange, Circumstance.None)]
     [InlineData(Traits.Replicated | Traits.SidecarWithVolume, Trigger.LabelChange, Circumstance.None)]
+    // A sidecar that listens starts beside the new task, or moves there if it cannot run twice.
+    [InlineData(Traits.ListeningSidecar, Trigger.Deploy, Circumstance.None)]
+    [InlineData(Traits.ListeningSidecar, Trigger.Drain, Circumstance.None)]
+    [InlineData(Traits.ListeningSidecar | Traits.ChangingSidecar, Trigger.FailedDeploy, Circumstance.None)]
+    [InlineData(Traits.ListeningSidecar | Traits.SidecarWithVolume, Trigger.Deploy, Circumstance.None)]
+    // A sidecar that is updated too does not put off the rollback of its host.
+    [InlineData(Traits.Volume | Traits.Sidecar | Traits.ChangingSidecar, Trigger.FailedDeploy, Circumstance.None)]
     public Task A_fixed_workload_serves_throughout_and_its_change_ends(
         Traits traits,
         Trigger trigger,

@@ -131,9 +131,8 @@ internal sealed class TaskMoveReconciler(
         if (reason == MoveReason.Rebalance)
             return CancelRebalance(task, Describe(obstacle));
 
-        // A dependency may only be moving itself, so a drain waits for it unless the user has accepted an outage.
-        var isForced = context.Tx.Base.Find(task.NodeId!.Value)?.IsDrainForced == true;
-        var mustStop = reason == MoveReason.Drain && (isForced || obstacle.Why != ReplacementObstacle.Prerequisite);
+        var node = context.Tx.Base.Find(task.NodeId!.Value);
+        var mustStop = reason == MoveReason.Drain && obstacle.StopsOldTaskInDrain(node!);
         if (mustStop && TryStop(task))
             return true;
         if (obstacle.Task.EndedAt is { } failedAt)

@@ -252,7 +252,9 @@ internal static class DeploymentProgressRecorder
         var misplaced = context.MisplacedOf(service);
 
         // The deployment does not wait for lost tasks, because they cannot be stopped until their node returns.
-        var leaving = tasks.Count(t => !t.IsOver && (IsLeaving(service, t) || misplaced.Contains(t.Id)));
+        var leaving = tasks.Count(t =>
+            !t.IsOver && (IsLeaving(context.Tx.State, service, t) || misplaced.Contains(t.Id))
+        );
         var failures = DeploymentFailures.Find(context, service, deployment, current);
         var progress = new ServiceDeploymentProgress(
             service.Name,
@@ -332,9 +334,13 @@ internal static class DeploymentProgressRecorder
             : GetUnfinishedProgress(context, service, current, progress, failures);
 
     // The old tasks of a blue-green release stay for a while after the switch, which is what the deployment is about.
-    private static bool IsLeaving(Service service, ServiceTask task) =>
-        task.Desired >= DesiredTaskState.Shutdown
-        || (task.Revision != service.Revision && service.ServingRevision != service.Revision);
+    private static bool IsLeaving(Snapshot state, Service service, ServiceTask task)
+    {
+        if (task.Desired >= DesiredTaskState.Shutdown)
+            return true;
+        var isOld = task.Revision != service.Revision && service.ServingRevision != service.Revision;
+        return isOld && !SidecarReconciler.IsBesideKeptHost(state, task);
+    }
 
     /// <returns>
     /// Why a task stays where its service may no longer run, for display; null when each can still move.

@@ -36,9 +36,7 @@ internal static class NewRouteCheck
         context.Tx.State.Find(task.ServiceId) is { RouteChange: not null } service
         && task.IsInService
         && task.Revision == service.Revision
-        && IsWaiting(context, service)
-        // A sidecar may be what listens, and it moves only after the old task has stopped.
-        && !context.Tx.State.GetNetworkSidecars(service).Any();
+        && IsWaiting(context, service);
 
     /// <returns>Null until the release's deadline has passed, unless waiting is of no use.</returns>
     public static RolloutFailure? FindFailure(ReconcileContext context, Service service)

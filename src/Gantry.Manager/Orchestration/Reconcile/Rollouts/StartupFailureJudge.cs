@@ -102,6 +102,9 @@ internal sealed class StartupFailureJudge(ReconcileContext context, Service serv
 
     private bool IsStarting(Snapshot state, Service other, DateTimeOffset? lastUpAt)
     {
+        // A sidecar cannot come up while its host fails.
+        if (other.Container.SidecarOf == service.Name)
+            return false;
         if (
             other.IsHalted
             || other.Rollout is { IsPaused: true }

@@ -54,21 +54,24 @@ internal static class ServiceReconciler
         var leaving = new TasksLeavingNode(context, service);
         var slots = new List<SlotTasks>(desired.Count);
         var versions = SlotVersionSelector.Create(context, service, desired, canStart);
-        foreach (var (index, known) in desired.Index())
+        var sidecars = new SidecarReconciler(context, service, canStart, budget);
+        foreach (var (index, slot) in desired.Index())
         {
             if (context.Tx.IsFull)
                 return;
-            var slot = known;
-            if (SidecarReconciler.IsOne(service) && !SidecarReconciler.Follow(context, service, known, out slot))
-                continue;
-            slots.Add(
-                versions?.Select(index, slot) is { } version and not SlotVersion.Current
-                    ? ReconcilePreviousRevision(context, service, slot, versions, version, budget, leaving)
-                    : ReconcileSlot(context, service, slot, canStart, budget, leaving)
-            );
+            var reconciled = SidecarReconciler.IsOne(service)
+                ? sidecars.Apply(slot, beside => ReconcileVersion(index, beside))
+                : ReconcileVersion(index, slot);
+            if (reconciled is not null)
+                slots.Add(reconciled);
         }
 
-        RolloutReconciler.Apply(context, service, slots, canStart);
+        RolloutReconciler.Apply(
+            context,
+            service,
+            slots,
+            canStart && !SidecarReconciler.IsHostChanging(context, service)
+        );
 
         if (!context.IsPlan)
         {
@@ -79,6 +82,11 @@ internal static class ServiceReconciler
         // A plan shows no history.
         if (!context.IsPlan || service.IsRemoved)
             TaskHistoryPruner.Apply(context, service);
+
+        SlotTasks ReconcileVersion(int index, SlotTasks slot) =>
+            versions?.Select(index, slot) is { } version and not SlotVersion.Current
+                ? ReconcilePreviousRevision(context, service, slot, versions, version, budget, leaving)
+                : ReconcileSlot(context, service, slot, canStart, budget, leaving);
     }
 
     private static IEnumerable<(int Slot, NodeId? Node)> GetDesiredSlots(ReconcileContext context, Service service)
@@ -207,6 +215,7 @@ internal static class ServiceReconciler
         var waits =
             task.Desired == DesiredTaskState.Ready
             && task.Revision == service.Revision
+            && !slot.IsHeld
             && (
                 !slot.HasOtherActiveTask(task) || CanStartAsReplacement(context.Tx.State, service, slot, task, leaving)
             );
@@ -276,7 +285,8 @@ internal static class ServiceReconciler
             return null;
 
         // While the process of its predecessor may still be running, the new task waits in state ready.
-        var desired = canStart && slot.Tasks.All(t => t.IsOver) ? DesiredTaskState.Running : DesiredTaskState.Ready;
+        var isFree = !slot.IsHeld && slot.Tasks.All(t => t.IsOver);
+        var desired = canStart && isFree ? DesiredTaskState.Running : DesiredTaskState.Ready;
         if (slot.Newest is not { } newest || newest.Revision != service.Revision)
             return context.CreateTask(service, slot, desired);
 

@@ -66,6 +66,8 @@ internal static class TaskHistoryPruner
             : slot.Slot <= service.Spec.Replicas;
         if (!isWanted || task.Revision != service.Revision)
             return false;
+        if (task.HostTask is { } id && context.Tx.Find(id) is { IsLive: true } host)
+            slot = slot.GetBeside(host);
         var end = slot.HasLive ? context.Now : slot.Newest?.EndedAt ?? context.Now;
         return task.Id == slot.Newest?.Id || RestartDecision.IsInWindow(task, service.Spec.Restart, end);
     }
