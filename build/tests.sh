@@ -152,18 +152,27 @@ check() {
 
 # simulate [COUNT [FIRST]]: a process runs one cluster at a time, so each core gets a process and a share of the seeds.
 simulate() {
-  local count="${1:-100}" first="${2:-$((RANDOM * 32768))}" cores share step steps=()
+  local count="${1:-100}" first="${2:-$((RANDOM * 32768))}"
   prepare_tests fast
+  build_project tests/Gantry.UnitTests -p:BuildWebUi=false
   build_project tests/Gantry.SimulatedTests -p:BuildWebUi=false
   begin_run simulation
+  # A generated workload has no engines, and takes far less time.
+  run_seeds Gantry.UnitTests '*.Generated_workloads_*' "$first" $((20 * count))
+  run_seeds Gantry.SimulatedTests '*_steps_of_a_seed_break_no_rule' "$first" "$count"
+  end_run
+}
+
+# run_seeds PROJECT METHOD FIRST COUNT
+run_seeds() {
+  local first="$3" count="$4" cores share step steps=()
   for ((cores = $(nproc); count > 0; cores--)); do
     share=$(((count + cores - 1) / cores))
-    steps+=("Gantry.SimulatedTests@$first")
-    GANTRY_SEEDS="$first $share" start_tests "${steps[-1]}" disk $((30 + 2 * share))m --filter-method '*_steps_of_a_seed_break_no_rule'
+    steps+=("$1@$first")
+    GANTRY_SEEDS="$first $share" start_tests "${steps[-1]}" disk $((30 + 2 * share))m --filter-method "$2"
     first=$((first + share)) count=$((count - share))
   done
   for step in "${steps[@]}"; do finish_tests "$step"; done
-  end_run
 }
 
 test_fast() { test_in_process Gantry.UnitTests "$@"; }
