@@ -47,6 +47,44 @@ public sealed class ShopUpgradeTests
         await shop.AssertOrdersKeptAsync(ct);
     }
 
+    [Fact]
+    public async Task An_upgrade_restarts_and_moves_no_sidecar_and_no_user_of_a_shared_tmpfs()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var previous = GantryBinary.GetBaseline("a920529f");
+        await using var cluster = await GantryBinary.UseAsync(previous, () =>
+            LabCluster.StartAsync(workers: 2, ct, hasOwnBinaries: true)
+        );
+        await cluster.Server.DeployAndWaitAsync("groups", FormatGroups(version: 1), ct);
+        var containers = ListContainers(cluster);
+
+        (await cluster.RunGantryAsync(ct, "cluster", "upgrade", "--to", GantryBinary.Path)).ExpectSuccess();
+        await cluster.Server.DeployAndWaitAsync("groups", FormatGroups(version: 1), ct);
+
+        foreach (var machine in cluster.Lab.Machines)
+            await machine.Network.RunAsync(ct, "cmp", GantryBinary.Path, machine.Network.Binary!);
+        Assert.Equal(containers, ListContainers(cluster));
+        await cluster.Server.DeployAndWaitAsync("groups", FormatGroups(version: 2), ct);
+        Assert.Empty(ListContainers(cluster).Intersect(containers));
+    }
+
+    // The earlier build let the first service in the file lead, and this one the first by name.
+    private static string FormatGroups(int version) =>
+        $$"""
+            x-service: &service
+              image: {{Sleeper.Image}}
+              command: sleep 3600
+              stop_signal: SIGKILL
+              environment: {VERSION: '{{version}}'}
+            services:
+              vpn: {<<: *service, ports: ['8080:80'], deploy: {replicas: 2} }
+              site: {<<: *service, network_mode: 'service:vpn', command: httpd -f -p 80}
+              php: {<<: *service, volumes: ['socket:/socket']}
+              nginx: {<<: *service, volumes: ['socket:/socket']}
+            volumes:
+              socket: {driver_opts: {type: tmpfs, device: tmpfs} }
+            """;
+
     // The scheduled report starts and ends by itself.
     private static List<string> ListContainers(LabCluster cluster) =>
         [
