@@ -11,4 +11,10 @@ public sealed record ComputeResources(long CpuNanos = 0, long MemoryBytes = 0, l
     /// <summary>Only reserved, never a limit.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long DiskBytes { get; init; }
+
+    public ComputeResources Add(ComputeResources other) =>
+        new(CpuNanos + other.CpuNanos, MemoryBytes + other.MemoryBytes, Pids + other.Pids)
+        {
+            DiskBytes = DiskBytes + other.DiskBytes,
+        };
 }

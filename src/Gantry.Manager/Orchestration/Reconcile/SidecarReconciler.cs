@@ -69,13 +69,14 @@ internal sealed class SidecarReconciler(
 
         var newest = started[0];
         var next = slot.GetBeside(newest).Tasks.LastOrDefault(task => task.IsLive);
-        var runsTwice = StartFirstPolicy.CanRunTwice(context.Tx.State, service, next);
+        var hasRoom = next is not { Observed.IsUnschedulable: true };
+        var runsTwice = hasRoom && StartFirstPolicy.CanRunTwice(context.Tx.State, service, next);
         if (!runsTwice && next is not null)
             slot = HandOver(slot, newest, next);
 
         // Only a prepared task knows whether it takes over a database.
         var mayOverlap = runsTwice && next?.State >= TaskState.Ready;
-        var served = runsTwice ? started : [newest];
+        var served = started.FindAll(host => host == newest || (runsTwice && !HasHandedOver(slot, host)));
         foreach (var host in served.Where(IsRunning))
         {
             var runsElsewhere = slot.Tasks.Any(task => task.HostTask != host.Id && MayRun(task));
@@ -103,6 +104,9 @@ internal sealed class SidecarReconciler(
     }
 
     private static bool IsRunning(ServiceTask host) => host is { State: TaskState.Running, Observed.HasExited: false };
+
+    private static bool HasHandedOver(SlotTasks slot, ServiceTask host) =>
+        slot.GetBeside(host).Tasks.All(task => task.IsStopRequested);
 
     private static bool MayRun(ServiceTask task) => !task.IsOver && task.Desired != DesiredTaskState.Ready;
 

@@ -27,6 +27,20 @@ internal static class GroupPlacementRules
         return request.TieToData(state.Nodes.Where(node => refusals.ContainsKey(node.Id)), node => refusals[node.Id]);
     }
 
+    /// <summary>Adds the reservations of the service's sidecars, which have no choice of a node.</summary>
+    /// <returns>The same request if they reserve nothing.</returns>
+    public static PlacementRequest AddSidecars(PlacementRequest request, Snapshot state, Service service)
+    {
+        var total = request.Reservation;
+        foreach (var sidecar in state.GetServices(service.Stack))
+        {
+            if (!sidecar.IsRemoved && sidecar.Container.SidecarOf == service.Name)
+                total = total.Add(sidecar.Container.Reservation);
+        }
+
+        return total == request.Reservation ? request : request with { Reservation = total };
+    }
+
     /// <summary>
     /// Whether a task that fits on no node of its group runs elsewhere, until it can rejoin. It never leaves the data of a member.
     /// </summary>

@@ -334,7 +334,12 @@ internal sealed class PendingTaskScheduler
         var state = HostPaths.GetMounted(service.Spec).Any() || isInGroup ? _tx.State : _state;
         request = VolumePlacementRules.Apply(request, state, service, container, waiting[0].Slot);
         var tied = GroupPlacementRules.Apply(request, state, service, waiting[0].Slot);
-        var result = _placer.Place(tied);
+        var withSidecars = isInGroup ? GroupPlacementRules.AddSidecars(tied, state, service) : tied;
+        var result = _placer.Place(withSidecars);
+
+        // The node may still hold the sidecars that the new ones replace.
+        if (!ReferenceEquals(withSidecars, tied) && result.Decisions is [PlacementDecision.Unschedulable])
+            result = _placer.Place(tied);
 
         var missesGroup = !ReferenceEquals(tied, request) && result.Decisions is [PlacementDecision.Unschedulable];
         if (missesGroup && GroupPlacementRules.MayRunApart(state, service, waiting[0].Slot))
