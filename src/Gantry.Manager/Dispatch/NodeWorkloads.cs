@@ -69,17 +69,17 @@ internal sealed record NodeWorkloads
             .Select(task => task.NodeId)
             .OfType<NodeId>();
 
-    /// <summary>Returns the tasks of a node that differ, with their hosts and sidecars.</summary>
-    private static HashSet<TaskId> FindChangedTasks(SnapshotChanges changes, NodeId node)
+    /// <summary>Returns the tasks that differ, and the hosts of those that are sidecars.</summary>
+    private static HashSet<TaskId> FindChangedTasks(SnapshotChanges changes)
     {
-        var tasks = changes.After.GetTasksOnNode(node);
-        var different = new HashSet<ServiceTask>(tasks, ReferenceEqualityComparer.Instance);
-        different.SymmetricExceptWith(changes.Before.GetTasksOnNode(node));
+        var different = new HashSet<ServiceTask>(
+            changes.Services.SelectMany(changes.After.GetTasks),
+            ReferenceEqualityComparer.Instance
+        );
+        different.SymmetricExceptWith(changes.Services.SelectMany(changes.Before.GetTasks));
 
         var changed = different.Select(task => task.Id).ToHashSet();
         changed.UnionWith(different.Select(task => task.HostTask).OfType<TaskId>());
-        var sidecars = tasks.Where(task => task.HostTask is { } host && changed.Contains(host)).ToList();
-        changed.UnionWith(sidecars.Select(task => task.Id));
         return changed;
     }
 
@@ -93,15 +93,12 @@ internal sealed record NodeWorkloads
         var nodes = changes.FindNodesWithChangedTasks();
         nodes.UnionWith(NodesInTransition);
         nodes.UnionWith(stacks.SelectMany(stack => ListNodes(state, stack).Concat(ListNodes(changes.Before, stack))));
+        var changed = FindChangedTasks(changes);
         var byNode = ByNode.ToBuilder();
         var inTransition = ImmutableHashSet.CreateBuilder<NodeId>();
         foreach (var node in nodes)
         {
-            var changed = FindChangedTasks(changes, node);
-            byNode[node] = GetForNode(node)
-                .WithTasks(state, node, task =>
-                    stacks.Contains(task.Stack) || NodeWorkload.IsInTransition(task) || changed.Contains(task.Id)
-                );
+            byNode[node] = GetForNode(node).WithTasks(state, node, IsStale);
             if (state.GetTasksOnNode(node).Any(NodeWorkload.IsInTransition))
                 inTransition.Add(node);
         }
@@ -111,6 +108,12 @@ internal sealed record NodeWorkloads
             ByNode = byNode.ToImmutable(),
             NodesInTransition = inTransition.ToImmutable(),
         };
+
+        bool IsStale(ServiceTask task) =>
+            stacks.Contains(task.Stack)
+            || NodeWorkload.IsInTransition(task)
+            || changed.Contains(task.Id)
+            || (task.HostTask is { } host && changed.Contains(host));
     }
 
     private NodeWorkloads UpdateNetworks(ServiceRoutingTables tables, NodeWorkloads before)

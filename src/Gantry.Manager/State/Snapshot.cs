@@ -98,11 +98,14 @@ internal sealed class Snapshot
 
     public Service? FindService(string stack, string name) => Tables.ServicesByStack.Find(stack, name);
 
+    /// <summary>Services with a task that has yet to start, end or be removed, in no order.</summary>
+    public IReadOnlySet<ServiceId> UnsettledServices => Tables.TaskIndex.UnsettledServices;
+
     /// <summary>Services with a task that needs a node, by stack and name.</summary>
     public IEnumerable<Service> WaitingServices =>
-        Tables
-            .TaskIndex.ByService.Where(group => group.Value.Waiting > 0)
-            .Select(group => Find(group.Key))
+        UnsettledServices
+            .Where(id => Tables.TaskIndex.GetGroup(id).Waiting > 0)
+            .Select(Find)
             .OfType<Service>()
             .OrderBy(service => service.Stack, StringComparer.Ordinal)
             .ThenBy(service => service.Name, StringComparer.Ordinal)

@@ -16,19 +16,19 @@ internal sealed class SubnetsOutsideNodeRange(Transaction tx)
     private static List<string> Find(Snapshot state)
     {
         var pool = new SubnetPool(state.Settings.AddressPool);
-        var given =
-            from network in state.Networks
-            from range in network.Subnets
-            where state.Find(range.Key) is not { } node || !pool.IsInNodeRange(node.Index, range.Value)
-            select range.Value;
-        return
-        [
-            .. state
-                .Networks.Where(n => !n.Spec.External)
-                .Select(n => n.Spec.Subnet)
-                .OfType<string>()
-                .Concat(given)
-                .Distinct(),
-        ];
+        var indexes = state.Nodes.ToDictionary(node => node.Id, node => node.Index);
+        HashSet<string> outside = [];
+        foreach (var network in state.Networks)
+        {
+            if (network.Spec is { External: false, Subnet: { } fromFile })
+                outside.Add(fromFile);
+            foreach (var (node, subnet) in network.Subnets)
+            {
+                if (!indexes.TryGetValue(node, out var index) || !pool.IsInNodeRange(index, subnet))
+                    outside.Add(subnet);
+            }
+        }
+
+        return [.. outside];
     }
 }

@@ -35,19 +35,22 @@ internal static class ClusterConvergenceSimulator
     {
         var state = changed.State;
         var scope = ReconcileScope.FromChanges(GetChanges(changed));
+        var stacks = scope.GetStacks(state).ToList();
         var isFirst = true;
         for (var round = 0; round < MaxRounds; round++)
         {
-            var deciding = Begin(state, limits);
+            var deciding = Begin(state, stacks, limits);
             new IsolatedRound(deciding, scope, attempted =>
                 ReconcileRound.Advance(deciding, attempted, now, ids, slotsAtATime: GetGroupSize)
             ).Run(now);
             var decided = deciding.State;
-            var doing = Begin(decided, limits);
+            var doing = Begin(decided, stacks, limits);
 
             // Changes that were already in progress continue too; after the first round, only tasks changed by the last
             // one can progress.
-            var tasks = isFirst ? decided.Tasks : deciding.Writes.Select(write => write.Value).OfType<ServiceTask>();
+            var tasks = isFirst
+                ? ListOpenTasks(decided, stacks)
+                : deciding.Writes.Select(write => write.Value).OfType<ServiceTask>();
             WorkerSimulator.Apply(doing, tasks.Where(task => !IsFailing(task)), now);
             isFirst = false;
 
@@ -64,13 +67,22 @@ internal static class ClusterConvergenceSimulator
             task.Desired == DesiredTaskState.Running && failing?.Contains(task.ServiceId) == true;
     }
 
+    /// <summary>Returns the tasks of the changed stacks, and those of any other service that is still changing.</summary>
+    private static IEnumerable<ServiceTask> ListOpenTasks(Snapshot state, List<string> stacks) =>
+        stacks
+            .SelectMany(state.GetServices)
+            .Select(service => service.Id)
+            .Union(state.UnsettledServices)
+            .Order()
+            .SelectMany(state.GetTasks);
+
     private static int GetGroupSize(int slots) =>
         slots < MaxGroups ? 1 : slots / Math.Clamp(MaxSlotVisits / slots, 2, MaxGroups);
 
     // The real cluster needs several rounds for more tasks than a commit takes, and each round looks at all of them.
-    private static Transaction Begin(Snapshot state, CommitSizeLimits limits)
+    private static Transaction Begin(Snapshot state, List<string> stacks, CommitSizeLimits limits)
     {
-        var slots = state.Services.Select(s => s.WantedReplicas).DefaultIfEmpty().Max();
+        var slots = stacks.SelectMany(state.GetServices).Select(s => s.WantedReplicas).DefaultIfEmpty().Max();
         return new Transaction(
             state,
             new CommitSizeLimits(Math.Max(limits.Operations, OperationsPerSlot * slots), Bytes: null),

@@ -12,12 +12,24 @@ internal sealed record TaskIndex(
 {
     public static readonly TaskIndex Empty = new([], []);
 
+    /// <summary>The services whose group has <see cref="TaskGroup.Unsettled"/> tasks. Usually few.</summary>
+    public ImmutableHashSet<ServiceId> UnsettledServices { get; private init; } = [];
+
     /// <param name="old">The indexed state; null when the task is new.</param>
     /// <param name="task">The new state, or null if the task was removed.</param>
     public TaskIndex With(ServiceTask? old, ServiceTask? task)
     {
         var index = old is null ? this : Update(old, group => group.Remove(old));
-        return task is null ? index : index.Update(task, group => group.Add(task));
+        if (task is not null)
+            index = index.Update(task, group => group.Add(task));
+        if ((task ?? old)?.ServiceId is not { } service)
+            return index;
+
+        var isUnsettled = index.GetGroup(service).Unsettled > 0;
+        return index with
+        {
+            UnsettledServices = isUnsettled ? UnsettledServices.Add(service) : UnsettledServices.Remove(service),
+        };
     }
 
     public TaskGroup GetGroup(ServiceId service) => ByService.GetValueOrDefault(service) ?? TaskGroup.BySlot;
