@@ -203,16 +203,7 @@ internal sealed class SimulatedContainer(
                 },
             HostConfig = HostConfig,
             NetworkSettings = GetAddresses(),
-            Mounts =
-            [
-                .. Volumes.Select(v => new MountPoint
-                {
-                    Type = "volume",
-                    Name = v.Name,
-                    Destination = v.Path,
-                    Writable = true,
-                }),
-            ],
+            Mounts = [.. ListVolumeMounts()],
         };
 
     public ContainerSummary GetSummary() =>
@@ -231,21 +222,11 @@ internal sealed class SimulatedContainer(
                 _ => $"Exited ({ExitCode})",
             },
             Labels = body.Labels,
-            Mounts =
-            [
-                .. Volumes.Select(v => new MountPoint
-                {
-                    Type = "volume",
-                    Name = v.Name,
-                    Destination = v.Path,
-                    Writable = true,
-                }),
-                .. ListBindMounts(),
-            ],
+            Mounts = [.. ListVolumeMounts(), .. ListBindMounts()],
             NetworkSettings = GetAddresses(),
         };
 
-    private IEnumerable<MountPoint> ListBindMounts() =>
+    private IEnumerable<(string Source, string Target, bool IsReadOnly)> ListRequestedMounts() =>
         (HostConfig.Binds ?? [])
             .Select(bind => bind.Split(':'))
             .Select(parts => (Source: parts[0], Target: parts[1], IsReadOnly: parts[^1].Split(',').Contains("ro")))
@@ -253,7 +234,19 @@ internal sealed class SimulatedContainer(
                 (HostConfig.Mounts ?? []).Select(mount =>
                     (Source: mount.Source ?? "", mount.Target, IsReadOnly: mount.ReadOnly is true)
                 )
-            )
+            );
+
+    private IEnumerable<MountPoint> ListVolumeMounts() =>
+        Volumes.Select(volume => new MountPoint
+        {
+            Type = "volume",
+            Name = volume.Name,
+            Destination = volume.Path,
+            Writable = !ListRequestedMounts().Any(mount => mount.Target == volume.Path && mount.IsReadOnly),
+        });
+
+    private IEnumerable<MountPoint> ListBindMounts() =>
+        ListRequestedMounts()
             .Where(mount => mount.Source.StartsWith('/'))
             .Select(mount => new MountPoint
             {
