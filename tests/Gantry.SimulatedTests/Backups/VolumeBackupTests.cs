@@ -49,6 +49,18 @@ public sealed class VolumeBackupTests
     }
 
     [Fact]
+    public async Task The_backup_of_one_node_does_not_stand_for_that_of_another()
+    {
+        await using var shop = await Shop.StartAsync("{backup: {schedule: 'off'}}", keys: "deploy: {mode: global},");
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        shop.Write("other", shop.Cluster["one"]);
+
+        await shop.BackUpAsync();
+
+        Assert.Equal(["one", "two"], (await shop.ListBackupsAsync()).Select(backup => backup.Node).Order());
+    }
+
+    [Fact]
     public async Task A_failed_or_empty_run_displaces_no_good_backup()
     {
         await using var shop = await Shop.StartAsync(

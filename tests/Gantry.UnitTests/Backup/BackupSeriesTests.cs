@@ -25,9 +25,12 @@ public sealed class BackupSeriesTests : IDisposable
     [Fact]
     public async Task The_new_backup_is_kept_after_the_clock_was_set_back()
     {
-        await AddAsync(day: 9, keep: 1);
+        var earlier = await AddAsync(day: 9, keep: 1);
 
-        Assert.Equal(await AddAsync(day: 1, keep: 1), Assert.Single(ListFiles()));
+        var added = await AddAsync(day: 1, keep: 1);
+
+        Assert.NotEqual(earlier, added);
+        Assert.Equal(added, Assert.Single(ListFiles()));
     }
 
     [Fact]
@@ -72,6 +75,8 @@ public sealed class BackupSeriesTests : IDisposable
         var (start, ct) = (DateTimeOffset.UnixEpoch, TestContext.Current.CancellationToken);
         await AddAsync(day: 1, keep: 9);
         var later = await AddAsync(day: 2, keep: 9);
+        // An earlier attempt of this backup has written it.
+        await AddAsync(day: 4, keep: 9);
 
         Assert.Equal([later], await FindAsync());
         _restore = new ClusterRestore("", start.AddDays(1)) { ConfirmedAt = start.AddDays(3) };

@@ -1,50 +1,31 @@
 using Gantry.Manager.Changes;
-using Gantry.Model.Services;
+using Gantry.Manager.Features.Users;
+using Gantry.Model.Users;
+using Gantry.UnitTests.Manager.State;
 
 namespace Gantry.UnitTests.Manager.Changes;
 
 public sealed class CallerTests
 {
     [Theory]
-    // A role in the stack shop only adds access, and only there.
-    [InlineData(AccessLevel.Read, AccessLevel.Write, "shop", AccessLevel.Write)]
-    [InlineData(AccessLevel.Write, AccessLevel.Read, "shop", AccessLevel.Write)]
-    [InlineData(AccessLevel.Read, AccessLevel.Write, "bank", AccessLevel.Read)]
-    [InlineData(AccessLevel.Read, AccessLevel.Write, null, AccessLevel.Read)]
-    internal void The_higher_role_counts(AccessLevel inCluster, AccessLevel inShop, string? stack, AccessLevel expected)
+    [InlineData(null)]
+    [InlineData("shop")]
+    public void A_lower_role_takes_no_access_away(string? stack)
     {
-        var caller = new Caller("ada", inCluster)
-        {
-            Stacks = new Dictionary<string, AccessLevel> { ["shop"] = inShop },
-        };
+        var user = new User("ada", [new(Role.Operator), new(Role.Viewer, stack)], SampleObjects.Time);
 
-        Assert.Equal(expected, caller.GetAccessLevel(stack));
+        var caller = UserAccessResolver.Resolve(new SampleState().State, user);
+
+        Assert.Equal(AccessLevel.Operate, caller.GetAccessLevel("shop"));
     }
 
     [Theory]
-    [InlineData("shop", true)]
-    [InlineData("bank", false)]
-    [InlineData(null, false)]
-    public void A_caller_who_is_limited_to_a_stack_sees_nothing_else(string? stack, bool canSee) =>
-        Assert.Equal(canSee, new Caller("ada", AccessLevel.Write) { Stack = "shop" }.CanSee(stack));
-
-    [Theory]
-    [InlineData(AccessLevel.Write, "shop", "", false)]
-    [InlineData(AccessLevel.Write, "shop", "external.volumes=bank_logs", false)]
-    [InlineData(AccessLevel.Write, "shop", "external.volumes=bank_data", true)]
-    [InlineData(AccessLevel.Write, null, "", true)]
-    [InlineData(AccessLevel.Operate, "shop", "", true)]
-    internal void A_deployer_of_one_stack_needs_a_rule_for_the_volume_of_another(
-        AccessLevel access,
-        string? stack,
-        string rule,
-        bool isAllowed
-    )
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Only_an_operator_names_an_image_for_all_stacks(bool isOperator)
     {
-        var caller = new Caller("ada", access) { Stack = stack, AllowRules = [rule] };
+        var caller = new Caller("ada", isOperator ? AccessLevel.Operate : AccessLevel.Write);
 
-        var refusal = caller.CheckCrossStackAccess([Privilege.Create(PrivilegeField.ExternalVolumes, "bank_data")]);
-
-        Assert.Equal(isAllowed, refusal is null);
+        Assert.Equal(isOperator, caller.CheckImageName("postgres:18") is null);
     }
 }

@@ -1,5 +1,4 @@
 using Gantry.Manager.Changes;
-using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Stacks;
 using Gantry.UnitTests.Manager.State;
@@ -17,11 +16,13 @@ public sealed class RestoreGuardTests
     [InlineData("stopped", "removed", "shop", false)]
     [InlineData("running", "running", "shop", false)]
     [InlineData("stopped", "running", "bank", false)]
+    [InlineData("stopped", "running", "shop", false, NodeOperationState.Succeeded)]
     public void Only_a_change_that_starts_a_service_of_the_restored_stack_is_refused(
         string before,
         string after,
         string owner,
-        bool isRefused
+        bool isRefused,
+        NodeOperationState restore = NodeOperationState.Running
     )
     {
         var sample = new SampleState();
@@ -30,6 +31,7 @@ public sealed class RestoreGuardTests
         sample.Put(
             new NodeOperation(1, NodeOperationType.RestoreVolumes, "restore", NodeId: null, TimeSpan.FromHours(1))
             {
+                State = restore,
                 Restore = new("b", ["s"], [SampleState.VolumeName]),
             }
         );

@@ -11,6 +11,7 @@ using Gantry.Model.Stacks;
 using Gantry.Model.Users;
 using Gantry.Model.Volumes;
 using Gantry.UnitTests.Manager.Features.Users;
+using Gantry.UnitTests.Manager.State;
 using Gantry.UnitTests.Manager.Transport;
 
 namespace Gantry.UnitTests.Manager.Changes;
@@ -607,6 +608,8 @@ public sealed class StackHostPrivilegeDetectorTests
     [InlineData("user: '1000'", false)]
     [InlineData("user: '1000', security_opt: [no-new-privileges, 'no-new-privileges:false']", false)]
     [InlineData("user: '1000', security_opt: [no-new-privileges], pre_stop: [{command: [x], user: root}]", false)]
+    [InlineData("user: '1000', security_opt: [no-new-privileges], pre_stop: [{command: [x]}]", true)]
+    [InlineData("user: '+1', security_opt: [no-new-privileges]", false)]
     public async Task Running_as_root_needs_a_rule_if_the_cluster_forbids_root(string setting, bool isAllowed)
     {
         await using var rig = await ApiRig.StartAsync();
@@ -658,6 +661,109 @@ public sealed class StackHostPrivilegeDetectorTests
         using var denied = await PutAsync(rig, Web("init: true"), "");
 
         Assert.Equal(HttpStatusCode.Forbidden, denied.StatusCode);
+    }
+
+    [Theory]
+    [InlineData("own", false)]
+    [InlineData("of another stack", true)]
+    [InlineData("external", true)]
+    public void A_network_needs_a_rule_unless_the_cluster_has_made_it_for_the_stack(string existing, bool needsRule)
+    {
+        var sample = new SampleState();
+        var declared = existing == "external" ? "external: true" : "ipam: {config: [{subnet: 192.0.2.0/24}]}";
+        var stack = sample.Declare(Web("networks: [n]") + $"\nnetworks: {{n: {{name: lan, {declared}}}}}");
+        var spec = stack.Networks.Single(network => network.Name == "lan");
+        sample.Put(SampleObjects.Network("lan", existing == "own" ? "shop" : "bank") with { Spec = spec });
+
+        Assert.Equal(needsRule, StackHostPrivilegeDetector.Detect(sample.State, stack).Any());
+    }
+
+    [Theory]
+    [InlineData("foreign", "shop_v", true)]
+    [InlineData("foreign", "other", false)]
+    [InlineData("plug-in", "shop_v", true)]
+    [InlineData("plug-in", "other", false)]
+    public void Only_the_named_volume_of_a_node_counts(string kind, string name, bool needsRule)
+    {
+        var sample = new SampleState();
+        sample.ChangeNode("one", node =>
+            kind == "foreign"
+                ? node with
+                {
+                    ForeignVolumes = [name],
+                }
+                : node with
+                {
+                    MadeVolumes = [new(name) { Driver = "plugin" }],
+                }
+        );
+
+        Assert.Equal(needsRule, StackHostPrivilegeDetector.InspectVolume(sample.State, "shop_v").Any());
+    }
+
+    /// <summary>A privileged service <c>web</c> of another stack mounts a volume.</summary>
+    [Theory]
+    [InlineData("v-1", "v-1", false, true)]
+    [InlineData("v-{{.Task.Slot}}", "v-1", false, true)]
+    [InlineData("v-1", "v-{{.Task.Slot}}", false, true)]
+    [InlineData("v-1", "v-1", true, false)]
+    public void A_volume_of_a_privileged_service_in_another_stack_needs_a_rule(
+        string theirs,
+        string ours,
+        bool isRemoved,
+        bool needsRule
+    )
+    {
+        var sample = new SampleState();
+        var bank = sample.Declare(
+            Web("privileged: true, volumes: ['v:/v']") + $"\nvolumes: {{v: {{name: '{theirs}'}}}}",
+            "bank"
+        );
+        sample.Put(
+            new SampleObjects().Service("web", "bank") with
+            {
+                FileSpec = bank.Services[0],
+                IsRemoved = isRemoved,
+            }
+        );
+        var shop = sample.Declare(Web("volumes: ['v:/v']") + $"\nvolumes: {{v: {{name: '{ours}'}}}}");
+
+        Assert.Equal(needsRule, StackHostPrivilegeDetector.Detect(sample.State, shop).Any());
+    }
+
+    [Theory]
+    [InlineData("bank", "web")]
+    [InlineData("shop", "db")]
+    public void The_root_user_of_a_neighbour_counts_unless_the_file_replaces_that_service(string stack, string service)
+    {
+        var sample = new SampleState();
+        sample.Put(sample.State.Settings with { RunAsNonRoot = true });
+        var shop = sample.Declare(
+            Web("user: '1000', security_opt: [no-new-privileges], volumes: ['v:/v']") + "\nvolumes: {v: {}}"
+        );
+        var root = shop.Services[0] with
+        {
+            Name = service,
+            Container = shop.Services[0].Container with { User = null },
+        };
+        sample.Put(new SampleObjects().Service(service, stack) with { FileSpec = root });
+
+        Assert.Equal("user=root", Assert.Single(StackHostPrivilegeDetector.Detect(sample.State, shop)).Rule);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_registry_needs_a_rule_again_once_its_last_service_is_removed(bool isRemoved)
+    {
+        var sample = new SampleState();
+        var spec = sample.Declare("services: {web: {image: registry.example/a}}").Services[0];
+        sample.Put(sample.EnsureService("web") with { FileSpec = spec, IsRemoved = isRemoved });
+
+        Assert.Equal(
+            isRemoved,
+            StackHostPrivilegeDetector.InspectImage(sample.State, "image", "registry.example/b").Any()
+        );
     }
 
     private static string Web(string line) => $"services: {{web: {{image: a, {line}}}}}";

@@ -501,10 +501,16 @@ public sealed class AttackTests
     [InlineData("PUT", "/v1/users/vera", """{"roles":["viewer:other"]}""")]
     [InlineData("PUT", "/v1/users/vera", """{"allowRemove":["pid=host"]}""")]
     [InlineData("DELETE", "/v1/credentials/test", null)]
-    public async Task A_stream_ends_when_its_user_may_no_longer_read_it(string method, string path, string? body)
+    [InlineData("PUT", "/v1/users/vera", """{"roles":["viewer:other"]}""", "viewer:shop")]
+    public async Task A_stream_ends_when_its_user_may_no_longer_read_it(
+        string method,
+        string path,
+        string? body,
+        string role = "viewer"
+    )
     {
         await using var rig = await ApiRig.StartAsync();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", """{"roles":["viewer"],"allowAdd":["pid=host"]}"""))
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", $$"""{"roles":["{{role}}"],"allowAdd":["pid=host"]}"""))
             .EnsureSuccessStatusCode()
             .Dispose();
         using var stream = await rig.SendAsync(

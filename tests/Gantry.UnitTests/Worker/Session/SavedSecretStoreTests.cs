@@ -136,9 +136,16 @@ public sealed class SavedSecretStoreTests : IDisposable
         await store.StopAsync(Ct);
     }
 
-    [Fact]
-    public async Task A_value_that_could_not_be_fetched_is_saved_later()
+    [Theory]
+    [InlineData("fetch")]
+    [InlineData("fetch of a replacement")]
+    [InlineData("write")]
+    public async Task A_value_is_saved_later_after_a_failed_attempt(string failed)
     {
+        if (failed == "fetch of a replacement")
+            await SaveAsync(
+                new Assignments(Term: 1, Version: 1, IsFull: true, [CreateTask(1, "old")], []) { SecretsOnDisk = true }
+            );
         var time = new ManualTime();
         var attempts = 0;
         using var store = new SavedSecretStore(OpenFile(), FetchAsync, new ManagerContactTracker(time), time);
@@ -151,12 +158,20 @@ public sealed class SavedSecretStoreTests : IDisposable
         await WorkerNode.WaitUntilAsync(() =>
         {
             time.Advance(TimeSpan.FromSeconds(1));
-            return OpenFile().Load(secrets => secrets) is [_];
+            return OpenFile().Load(secrets => secrets) is [{ Key.Name: "key" }];
         });
         await store.StopAsync(Ct);
 
-        Task<SecretValue?> FetchAsync(SecretKind kind, string name, int version, CancellationToken ct) =>
-            ++attempts == 1 ? throw new WorkerConnectionException("Locked.") : Task.FromResult<SecretValue?>(new([1]));
+        Task<SecretValue?> FetchAsync(SecretKind kind, string name, int version, CancellationToken ct)
+        {
+            if (++attempts > 1)
+                Directory.CreateDirectory(_folder.FullName);
+            else if (failed == "write")
+                _folder.Delete();
+            else
+                throw new WorkerConnectionException("Locked.");
+            return Task.FromResult<SecretValue?>(new([1]));
+        }
     }
 
     public void Dispose() => _folder.Delete(recursive: true);

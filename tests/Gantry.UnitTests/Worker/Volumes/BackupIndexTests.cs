@@ -60,7 +60,14 @@ public sealed class BackupIndexTests : IDisposable
     [InlineData("db", 2, false)]
     // restic reports names in UTF-8.
     [InlineData("\u00ff", 1, false)]
-    public void An_unchanged_file_is_left_out_only_if_restic_can_account_for_it(string path, int links, bool canOmit)
+    // It had not settled, so it may have changed unnoticed.
+    [InlineData("db", 1, false, false)]
+    public void An_unchanged_file_is_left_out_only_if_restic_can_account_for_it(
+        string path,
+        int links,
+        bool canOmit,
+        bool isSettled = true
+    )
     {
         File.WriteAllText(Path.Combine(_folder.FullName, "db"), "x");
         if (links > 1)
@@ -74,11 +81,7 @@ public sealed class BackupIndexTests : IDisposable
         FolderScanner.Scan(root, scanned.Add, TestContext.Current.CancellationToken);
         var file = scanned.Single(found => found.Entry.Path == "db");
         file = file with { Entry = file.Entry with { Path = path } };
-        BackupIndex.Write(
-            _folder.FullName,
-            "snapshot",
-            [new(path, FileVersion.FromStatus(file.Status), IsSettled: true)]
-        );
+        BackupIndex.Write(_folder.FullName, "snapshot", [new(path, FileVersion.FromStatus(file.Status), isSettled)]);
 
         Assert.Equal(canOmit, BackupIndex.Read(_folder.FullName, "snapshot").CanOmit(file));
     }

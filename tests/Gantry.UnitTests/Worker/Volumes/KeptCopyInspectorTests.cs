@@ -39,4 +39,21 @@ public sealed class KeptCopyInspectorTests
         Assert.Equal(isDeleted, result);
         Assert.Equal(isDeleted, await volumes.FindAsync(Name, Ct) is null);
     }
+
+    [Fact]
+    public async Task A_copy_on_other_storage_gets_no_digest_and_so_never_expires()
+    {
+        using var folder = new TemporaryFolder();
+        await using var worker = new WorkerNode();
+        worker.Engine.VolumesFolder = folder.Path;
+        var spec = new VolumeSpec(Name)
+        {
+            Options = new Dictionary<string, string> { ["type"] = "ext4", ["device"] = "/dev/sdb" },
+        };
+        var volume = await worker.Node.Volumes.CreateAsync(spec, mustBePlain: false, Ct);
+
+        await new KeptCopyInspector(worker.Node.Volumes).MeasureAsync(new(Name, SampleObjects.Time), Ct);
+
+        Assert.Equal(new KeptCopy(SampleObjects.Time), VolumeFolder.Find(volume)!.ReadMarker()!.Kept);
+    }
 }

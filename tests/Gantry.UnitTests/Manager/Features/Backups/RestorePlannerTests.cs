@@ -26,6 +26,26 @@ public sealed class RestorePlannerTests : IAsyncLifetime
         ["lost"] = s => s.AddVolume("one confirmed 1", "one missing 1"),
         ["moving"] = s => s.AddVolume("one confirmed 1, move one two copying"),
         ["suspected"] = s => s.ChangeNode("one", node => node with { State = NodeState.Suspected }),
+        ["down"] = s => s.ChangeNode("one", node => node with { State = NodeState.Down }),
+        ["removed"] = s => s.AddVolume("one confirmed 1, removed"),
+        ["log removed"] = s => s.Put(SampleObjects.Volume(Log.Volume) with { IsRemoved = true }),
+        ["pinned"] = s =>
+        {
+            var db = s.EnsureService("db");
+            var pinned = s.Declare(
+                "services: {db: {image: db, deploy: {placement: {constraints: [node.hostname == one]}}}}"
+            );
+            s.Put(db with { FileSpec = db.FileSpec with { Placement = pinned.Services[0].Placement } });
+        },
+        ["an earlier lineage"] = s =>
+            s.Put(
+                Backup with
+                {
+                    Id = "a",
+                    CreatedAt = Backup.CreatedAt.AddHours(-1),
+                    Lineages = SnapshotTag.ParseLineages($"{Name}:z"),
+                }
+            ),
         ["no worker"] = s => s.ChangeNode("one", node => node with { HasNoWorker = true }),
         ["per node"] = s => s.Put(Backup with { IsPerNode = true }),
         ["with a log"] = s => s.Put(Backup with { Snapshots = [.. Backup.Snapshots, Log] }),
@@ -75,13 +95,15 @@ public sealed class RestorePlannerTests : IAsyncLifetime
     [InlineData("", "three", "three")]
     [InlineData("moved", null, "two")]
     [InlineData("two homes", null, "one")]
+    [InlineData("home, pinned, down", "two", "two")]
     public void The_data_goes_to_the_named_node_or_its_home(string facts, string? node, string expected) =>
         Assert.Equal(expected, Plan(facts, new("b", Node: node)).Volumes[0].Node);
 
     [Theory]
     [InlineData("suspected")]
     [InlineData("no worker")]
-    public void A_volume_without_a_home_avoids_a_node_that_cannot_restore_it(string facts) =>
+    [InlineData("home, down")]
+    public void The_data_avoids_a_node_that_cannot_restore_it(string facts) =>
         Assert.NotEqual("one", Plan(facts, new("b")).Volumes[0].Node);
 
     [Theory]
@@ -95,6 +117,10 @@ public sealed class RestorePlannerTests : IAsyncLifetime
     [InlineData("home, another service", "shop", null, "a", null, "Several volumes")]
     [InlineData("home", "b", "../copy", null, null, "not a valid name")]
     [InlineData("per node, another node's", Name, null, null, "three", "one by one")]
+    [InlineData("home", "b", Name, null, null, "exists already")]
+    [InlineData("removed", "b", null, null, null, "being removed")]
+    [InlineData("with a log, log removed", "b", null, null, null, "being removed")]
+    [InlineData("home, pinned", "b", null, null, "two", "on another node")]
     public void A_restore_that_could_replace_the_wrong_data_is_refused(
         string facts,
         string target,
@@ -116,6 +142,9 @@ public sealed class RestorePlannerTests : IAsyncLifetime
     [InlineData("with a dump", "shop_log", "is not loaded")]
     [InlineData("with a log", Name, "has more volumes")]
     [InlineData("of a moment, a later service", "shop", "saved separately")]
+    [InlineData("another service", "shop", "saved separately")]
+    [InlineData("an earlier lineage", "b", "earlier backups of another lineage")]
+    [InlineData("home, down", "b", OldHomeWarning.Text)]
     public void A_restore_warns_of_what_may_be_wrong_with_its_data(string facts, string target, string expected) =>
         Assert.Contains(Plan(facts, new(target)).Warnings, warning =>
             warning.Contains(expected, StringComparison.Ordinal)

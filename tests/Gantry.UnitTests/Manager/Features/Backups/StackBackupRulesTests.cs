@@ -1,7 +1,6 @@
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Model.Backups;
-using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
 using Gantry.UnitTests.Manager.State;

@@ -96,6 +96,25 @@ public sealed class RestoreTransitionsTests : IAsyncLifetime
         Assert.Equal(running, Assert.Single(_tx.State.Tasks, task => task.IsLive));
     }
 
+    [Theory]
+    [InlineData(false, false, true)]
+    [InlineData(true, false, false)]
+    [InlineData(true, true, true)]
+    public void A_task_that_only_the_backup_has_is_not_restarted_during_an_update(
+        bool isUpdating,
+        bool isOnNode,
+        bool isLive
+    )
+    {
+        var stack = _tx.State.FindStack("shop")!;
+        _tx.Put(isUpdating ? stack with { Revision = stack.Revision + 1 } : stack);
+        Report(new NodeInventory(isOnNode ? [Known, Newer] : [Newer], []));
+
+        Confirm(isForced: false);
+
+        Assert.Equal(isLive, _tx.State.Tasks.Single().IsLive);
+    }
+
     [Fact]
     public void A_removal_of_volumes_in_the_backup_is_not_repeated()
     {

@@ -63,10 +63,12 @@ public sealed class SourceAccessTests
     }
 
     [Fact]
-    public void A_new_user_with_the_name_of_a_removed_owner_gives_the_repository_no_rights() =>
-        Assert.Null(
-            SourceAccess.FindCaller(_sample.State, CreateSource("ada", "admin") with { IsOwnerRemoved = true })
-        );
+    public void A_new_user_with_the_name_of_a_removed_owner_gives_the_repository_no_rights()
+    {
+        var source = CreateSource("ada", "admin") with { IsOwnerRemoved = true };
+
+        Assert.Null(SourceAccess.FindCaller(_sample.State, source));
+    }
 
     private GitSource CreateSource(string? owner, string rolesOfAda)
     {

@@ -35,6 +35,7 @@ public sealed class RemoveStackOperationTests
     [InlineData("nothing", false, false)]
     [InlineData("the service", true, false)]
     [InlineData("its stack", true, false)]
+    [InlineData("its mount", true, false)]
     public void A_volume_is_not_removed_while_another_stack_uses_it(string removed, bool withVolumes, bool isRefused)
     {
         _sample.AddVolume("one confirmed 1");
@@ -43,7 +44,7 @@ public sealed class RemoveStackOperationTests
         _sample.Put(
             reader with
             {
-                FileSpec = _sample.EnsureService("db").FileSpec,
+                FileSpec = _sample.EnsureService(removed == "its mount" ? "web" : "db").FileSpec,
                 IsRemoved = removed == "the service",
             }
         );

@@ -5,9 +5,11 @@ using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
+using Gantry.Model.Sources;
 using Gantry.Model.Users;
 using Gantry.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -16,6 +18,8 @@ namespace Gantry.UnitTests.Manager.Features.Users;
 
 public sealed class CredentialOperationsTests
 {
+    private static readonly RequestContext Local = new(new Actor("local"));
+
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -75,6 +79,101 @@ public sealed class CredentialOperationsTests
         Assert.Null(credentials.FindCurrentCaller(encoded.Id));
     }
 
+    [Theory]
+    [InlineData(CredentialKind.Token, false, "text")]
+    [InlineData(CredentialKind.AccessKey, false, "text signature webhook poll")]
+    [InlineData(CredentialKind.AccessKey, true, "poll")]
+    public async Task A_credential_is_accepted_only_in_the_ways_of_its_kind(
+        CredentialKind kind,
+        bool isPollOnly,
+        string expected
+    )
+    {
+        await using var store = await OpenAsync(new MemoryBackend());
+        var (credentials, _) = await WithTokenAsync(store);
+        var (_, encoded) = await credentials.CreateAsync("ann", new(kind, "ci") { IsPollOnly = isPollOnly }, Local, Ct);
+        var signature = RequestSignature.Sign(encoded, "GET", "/", [], TimeProvider.System.GetUtcNow());
+        var hmac = Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.ASCII.GetBytes($"{encoded}"), "body"u8));
+
+        var callers = new Dictionary<string, Caller?>
+        {
+            ["text"] = credentials.Authenticate(encoded),
+            ["session"] = credentials.Authenticate(encoded with { Kind = CredentialKind.Session }),
+            ["signature"] = credentials.Authenticate(signature, "GET", "/"),
+            ["webhook"] = credentials.Authenticate(encoded.Id, hmac, "body"u8, isPoll: false),
+            ["poll"] = credentials.Authenticate(encoded.Id, hmac, "body"u8, isPoll: true),
+        };
+
+        Assert.Equal(expected.Split(' '), callers.Where(way => way.Value is not null).Select(way => way.Key));
+    }
+
+    [Theory]
+    [InlineData(CredentialKind.Session, "ci", 60, false)]
+    [InlineData(CredentialKind.Token, "ci", 59, false)]
+    [InlineData(CredentialKind.Token, "ci", 731 * 86_400, false)]
+    [InlineData(CredentialKind.Token, "", 60, false)]
+    [InlineData(CredentialKind.Token, "ci", 60, true)]
+    public async Task An_invalid_credential_is_not_created(
+        CredentialKind kind,
+        string name,
+        int seconds,
+        bool isPollOnly
+    )
+    {
+        await using var store = await OpenAsync(new MemoryBackend());
+        var (credentials, _) = await WithTokenAsync(store);
+        var request = new CreateCredentialRequest(kind, name, LifeSeconds: seconds) { IsPollOnly = isPollOnly };
+
+        await Assert.ThrowsAsync<ApiProblemException>(() =>
+            credentials.CreateAsync("ann", request, Local, Ct).AsTask()
+        );
+    }
+
+    [Fact]
+    public async Task A_session_ends_after_a_week()
+    {
+        await using var store = await OpenAsync(new MemoryBackend());
+        var (credentials, _) = await WithTokenAsync(store);
+
+        var (session, _) = await credentials.LogInAsync(new Actor("ann"), CredentialKind.Session, "browser", null, Ct);
+
+        Assert.Equal(TimeSpan.FromDays(7), session.ExpiresAt - session.CreatedAt);
+    }
+
+    [Fact]
+    public async Task A_signature_from_the_future_is_remembered_also_right_after_another_use()
+    {
+        var time = new ManualTime();
+        await using var store = await OpenAsync(new MemoryBackend());
+        var (credentials, encoded) = await WithTokenAsync(store, time);
+        var signature = RequestSignature.Sign(encoded, "GET", "/", [], time.GetUtcNow().AddMinutes(1));
+        await credentials.RecordUseAsync(encoded.Id, signature: null, Ct);
+
+        await credentials.RecordUseAsync(encoded.Id, signature, Ct);
+
+        Assert.Equal(signature.Time, store.Current.Find(encoded.Id)!.SignedUntil);
+    }
+
+    [Theory]
+    [InlineData(true, "shop")]
+    [InlineData(false, null)]
+    public async Task A_revocation_pauses_on_request_the_sources_that_the_token_has_set_up(
+        bool pausesSources,
+        string? paused
+    )
+    {
+        await using var store = await OpenAsync(new MemoryBackend());
+        var (credentials, encoded) = await WithTokenAsync(store);
+        var source = new GitSource("bank", new("https://github.com/acme/shop"), []);
+        await store.UpdateAsync(tx => tx.Put(source), Ct);
+        await store.UpdateAsync(tx => tx.Put(source with { Stack = "shop", SetBy = [encoded.Id] }), Ct);
+
+        var revoked = await credentials.RevokeAsync(encoded.Id, Local, Ct, pausesSources);
+
+        Assert.Equal(paused, revoked.PausedSources?.Single());
+        Assert.Equal(paused, store.Current.GetAll<GitSource>().SingleOrDefault(other => other.IsPaused)?.Stack);
+    }
+
     /// <summary>S10. Hashing takes nearly all of the time, so that leaving it out would be seen at once.</summary>
     [Fact]
     public void A_login_takes_equally_long_for_an_unknown_user()
@@ -110,13 +209,13 @@ public sealed class CredentialOperationsTests
             "ann",
             new PutUserRequest([new RoleGrant(Role.Viewer)]),
             default,
-            new RequestContext(new Actor("local")),
+            Local,
             Ct
         );
         var created = await credentials.CreateAsync(
             "ann",
             new CreateCredentialRequest(CredentialKind.Token, "laptop"),
-            new RequestContext(new Actor("local")),
+            Local,
             Ct
         );
         return (credentials, created.Item2);

@@ -21,6 +21,7 @@ public sealed class DangerFinderTests
           nfs: {driver_opts: {type: nfs, o: 'ro,addr=a', device: ':/x'}}
           same: {driver_opts: {type: nfs, o: 'addr=a', device: ':/x'}}
           far: {driver_opts: {type: nfs, o: 'ro,addr=b', device: ':/x'}}
+          next: {driver_opts: {type: nfs, o: 'addr=a', device: ':/y'}}
           bound: {driver_opts: {type: none, o: bind, device: /srv}}
           ram: {driver_opts: {type: tmpfs, device: tmpfs}}
           ram2: {driver_opts: {type: tmpfs, device: tmpfs}}
@@ -33,6 +34,12 @@ public sealed class DangerFinderTests
     private const string OtherJob = "db: {image: app, deploy: {mode: replicated-job}, volumes: ['other:/d']}";
     private const string Reader = "web: {image: web, volumes: ['data:/r']}";
     private const string Postgres = $"db: {{image: postgres, volumes: ['data:{PgPath}']}}";
+    private const string Unnamed = "db: {image: app, volumes: ['/d']}";
+    private const string WithPgData =
+        $"db: {{image: postgres, environment: [PGDATA={PgPath}/pg], volumes: ['data:{PgPath}']}}";
+    private const string WithParentMount = "db: {image: postgres, volumes: ['data:/var/lib/postgresql']}";
+    private const string WithSubpath =
+        "db: {image: app, volumes: [{type: volume, source: data, target: /d, volume: {subpath: new}}]}";
 
     private readonly SampleState _sample = new();
 
@@ -46,6 +53,7 @@ public sealed class DangerFinderTests
     [InlineData(Web, "db: {image: app}", "unnamed 1", true)]
     [InlineData(Web, "db: {image: app}", "unnamed 2", false)]
     [InlineData(Web, "db: {image: app, volumes: ['/srv:/d']}", "unnamed 1", false)]
+    [InlineData(Web, "db: {image: app, volumes: ['/srv:/other']}", "unnamed 1", true)]
     public void A_new_volume_is_a_danger_if_a_copy_of_it_exists(
         string before,
         string after,
@@ -64,6 +72,7 @@ public sealed class DangerFinderTests
     [InlineData(false, 1, App, "shop_data")]
     [InlineData(false, 0, App, "")]
     [InlineData(true, 1, "db: {image: app, volumes: ['other:/o:ro', 'data:/d']}", "shop_data")]
+    [InlineData(true, 1, "db: {image: app}", "")]
     public void A_backup_counts_as_a_copy_if_it_has_data(bool isDump, int files, string after, string expected)
     {
         var snapshot = new BackupSnapshot(isDump ? "dump" : "shop_data", "s", files, 1, 1) { IsDump = isDump };
@@ -77,12 +86,7 @@ public sealed class DangerFinderTests
     [InlineData(App, "db: {image: app, volumes: ['other:/d']}", "shop_data, shop_other", false)]
     [InlineData(App, "db: {image: app, volumes: ['/srv:/d']}", "shop_data", false)]
     [InlineData(App, "db: {image: app, volumes: [{type: tmpfs, target: /d}]}", "shop_data", false)]
-    [InlineData(
-        App,
-        "db: {image: app, volumes: [{type: volume, source: data, target: /d, volume: {subpath: new}}]}",
-        "shop_data",
-        true
-    )]
+    [InlineData(App, WithSubpath, "shop_data", true)]
     [InlineData(App, "db: {image: app}", "shop_data", false)]
     [InlineData(Postgres, "db: {image: postgres}", "shop_data", true)]
     [InlineData(App, $"db: {{image: app, volumes: ['other:/d']}}, {Reader}", "shop_data", false)]
@@ -106,6 +110,18 @@ public sealed class DangerFinderTests
     [InlineData(Web, App, "unnamed 1", true)]
     [InlineData(Web, App, "unnamed 1, shop_data", false)]
     [InlineData(Web, "db: {image: app, volumes: ['/srv:/d']}", "unnamed 1", false)]
+    [InlineData(Web, Job, "unnamed 1", false)]
+    // Only the writer's data counts, and a volume that is mounted elsewhere can still be read.
+    [InlineData(
+        "db: {image: app, volumes: ['data:/d:ro']}",
+        "db: {image: app, volumes: ['other:/d']}",
+        "shop_data",
+        false
+    )]
+    [InlineData(Postgres, $"db: {{image: postgres, volumes: ['data:/old', 'other:{PgPath}']}}", "shop_data", false)]
+    [InlineData(Unnamed, Unnamed, "unnamed 1", false)]
+    [InlineData(Unnamed, App, "unnamed 1", true)]
+    [InlineData(Unnamed, "db: {image: app}", "unnamed 1", true)]
     public void A_change_is_a_danger_if_a_service_would_start_without_its_data(
         string before,
         string after,
@@ -126,6 +142,7 @@ public sealed class DangerFinderTests
     [InlineData("/srv/{{.Task.ID}}", "replicas: 2", false)]
     [InlineData("data", "replicas: 2, placement: {max_replicas_per_node: 1}", false)]
     [InlineData("nfs", "replicas: 2, placement: {max_replicas_per_node: 1}", true)]
+    [InlineData("data", "mode: global", false)]
     public void Replicas_of_a_database_must_not_share_their_files(string source, string deploy, bool isDanger)
     {
         var database = CreateDatabase("db", source, deploy);
@@ -146,6 +163,8 @@ public sealed class DangerFinderTests
     [InlineData("nfs", "same", "", true)]
     [InlineData("nfs", "far", "", false)]
     [InlineData("ram", "ram2", "", false)]
+    [InlineData("/srv", "/other", "", false)]
+    [InlineData("nfs", "next", "", false)]
     public void Two_databases_must_not_share_their_files(string one, string other, string deploy, bool isDanger)
     {
         var both = $"{CreateDatabase("a", one, "")}, {CreateDatabase("b", other, deploy)}";
@@ -165,9 +184,10 @@ public sealed class DangerFinderTests
     {
         AddVolumes(exists ? ["shop_data"] : []);
 
-        var found = Find(App, $"db: {{image: app, deploy: {{{deploy}}}, volumes: ['data:/d']}}", Danger.SecondWriter);
+        var scaled = $"db: {{image: app, deploy: {{{deploy}}}, volumes: ['data:/d']}}";
 
-        Assert.Equal(isSuspected, found.Count > 0);
+        Assert.Equal(isSuspected, Find(App, scaled, Danger.SecondWriter).Count > 0);
+        Assert.Empty(Find(scaled, scaled, Danger.SecondWriter));
     }
 
     [Theory]
@@ -184,7 +204,7 @@ public sealed class DangerFinderTests
     )
     {
         var spec = Declare(service).Services[0];
-        var command = new SampleObjects(seed: 2).Service("db") with { FileSpec = spec, OneOffOf = "db" };
+        var command = CreateCommand(spec);
         if (earlierCommand is { } state)
         {
             Declare(Web);
@@ -201,6 +221,156 @@ public sealed class DangerFinderTests
 
         Assert.Equal(isSuspected, found.Any());
     }
+
+    [Theory]
+    [InlineData("nothing", true)]
+    [InlineData("shop_data", false)]
+    public void A_kept_copy_is_a_danger_only_if_the_volume_is_gone(string existing, bool isDanger)
+    {
+        AddVolumes(existing, SetAsideVolumeName.Create("shop_data", SampleObjects.Time));
+
+        Assert.Equal(isDanger, Find(Web, App, Danger.EmptyStart).Count > 0);
+    }
+
+    [Fact]
+    public void A_dump_is_no_danger_while_the_service_has_one_of_its_volumes()
+    {
+        _sample.Put(SampleState.CreateBackup() with { Snapshots = [new("dump", "s", 1, 1, 1) { IsDump = true }] });
+        AddVolumes("shop_other");
+
+        Assert.Empty(Find(Web, "db: {image: app, volumes: ['data:/d', 'other:/o']}", Danger.EmptyStart));
+    }
+
+    [Theory]
+    [InlineData("nothing", "restore b'")]
+    [InlineData("shop_other", "restore shop_data --at")]
+    public void The_advice_restores_no_volume_that_still_exists(string existing, string advice)
+    {
+        var backup = SampleState.CreateBackup();
+        _sample.Put(backup with { Snapshots = [.. backup.Snapshots, new("shop_other", "o", 1, 1, 1)] });
+        AddVolumes(existing);
+
+        Assert.Contains(advice, Assert.Single(FindAll(Web, App)).Message, StringComparison.Ordinal);
+    }
+
+    /// <param name="folders">Where the node finds a database in <c>shop_data</c>.</param>
+    [Theory]
+    [InlineData(Postgres, WithPgData, "/", true)]
+    [InlineData(Postgres, WithPgData, "/ /pg/", false)]
+    [InlineData(Postgres, WithPgData, "/ /other/", true)]
+    [InlineData(Postgres, WithParentMount, "/", true)]
+    [InlineData(Postgres, WithParentMount, "/ /18/docker/", false)]
+    [InlineData(App, WithSubpath, "/ /other/", true)]
+    [InlineData($"db: {{image: postgres, volumes: ['other:{PgPath}']}}", WithPgData, "/", false)]
+    public void Another_data_folder_is_a_danger_unless_it_has_a_database(
+        string before,
+        string after,
+        string folders,
+        bool isDanger
+    )
+    {
+        VolumeDiskUsage[] contents = [new("shop_data", 1, 1) { DatabaseFolders = folders.Split(' ') }];
+
+        var suspects = FindAll(before, after);
+
+        Assert.Equal(isDanger, suspects.Exists(suspect => suspect.IsConfirmed(_sample.State, contents)));
+    }
+
+    /// <param name="inBank">The services of another stack, in which <c>data</c> is the same volume.</param>
+    [Theory]
+    [InlineData(App, Web, Web, "shop_data")]
+    [InlineData(App, Reader, Web, "")]
+    [InlineData(App, Web, Reader, "")]
+    [InlineData("db: {image: app, volumes: ['first:/d']}", "db: {image: app, volumes: ['slot:/d']}", Web, "")]
+    [InlineData("db: {image: app, volumes: ['slot:/d']}", "db: {image: app, volumes: ['first:/d']}", Web, "")]
+    [InlineData("db: {image: app, volumes: ['/srv:/d']}", Web, Web, "/srv")]
+    public void An_unattended_change_is_a_danger_if_no_service_would_use_some_data(
+        string before,
+        string after,
+        string inBank,
+        string expected
+    )
+    {
+        AddVolumes("shop_data", "slot-1");
+        DeclareBank(inBank);
+
+        var abandoned = FindAll(before, after, isUnattended: true).Where(danger => danger.Kind == Danger.AbandonedData);
+
+        Assert.Equal(expected, string.Join(' ', abandoned.Select(danger => danger.Subject)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_unattended_change_must_not_remove_all_services(bool hadServices)
+    {
+        if (hadServices)
+            Declare(Web);
+        var previous = _sample.State;
+        _sample.Put(SampleObjects.Stack("shop", revision: 2));
+        _sample.Put(SampleObjects.StackRevision("shop", 2) with { Services = [] });
+
+        Assert.Equal(hadServices, DangerFinder.Find(previous, _sample.State, "shop", isUnattended: true).Count > 0);
+    }
+
+    [Theory]
+    [InlineData("image: postgres", "image: postgres, command: [postgres, -d, '1']", true)]
+    [InlineData("image: postgres", "image: postgres, deploy: {mode: replicated-job}", true)]
+    [InlineData("image: postgres", "image: postgres, command: [psql]", false)]
+    [InlineData("image: postgres, command: [psql]", "image: postgres", false)]
+    public void A_tool_may_mount_the_files_of_a_database_but_a_second_server_may_not(
+        string one,
+        string other,
+        bool isDanger
+    )
+    {
+        var both = $"a: {{{one}, volumes: ['data:{PgPath}']}}, b: {{{other}, volumes: ['data:{PgPath}']}}";
+
+        var suspects = FindAll(Web, both);
+
+        Assert.Equal(isDanger, suspects.Exists(suspect => suspect.IsConfirmed(_sample.State, contents: [])));
+    }
+
+    [Fact]
+    public void Replicas_may_read_the_same_database() =>
+        Assert.Empty(FindAll(Web, $"db: {{image: postgres, deploy: {{replicas: 2}}, volumes: ['data:{PgPath}:ro']}}"));
+
+    [Theory]
+    [InlineData(null, true, true)]
+    [InlineData("bank", false, false)]
+    [InlineData("shop", false, true)]
+    public void A_database_of_another_stack_is_a_second_writer_while_both_run(
+        string? stopped,
+        bool isDanger,
+        bool isDangerForCommand
+    )
+    {
+        DeclareBank(Postgres);
+        var previous = _sample.State;
+        var spec = Declare(Postgres).Services[0];
+        if (stopped is not null)
+            _sample.Put(_sample.State.FindStack(stopped)! with { IsStopped = true });
+        var shop = DeclaredStack.Read(_sample.State, "shop") with { Services = [] };
+
+        Assert.Equal(isDanger, DangerFinder.Find(previous, _sample.State, "shop", isUnattended: false).Count > 0);
+        Assert.Equal(isDangerForCommand, SecondWriterFinder.FindForCommand(shop, CreateCommand(spec)).Any());
+    }
+
+    [Fact]
+    public void A_command_may_run_a_tool_on_the_files_of_a_database()
+    {
+        var spec = Declare(Postgres).Services[0];
+        var command = CreateCommand(spec with { Container = spec.Container with { Command = ["psql"] } });
+
+        Assert.Empty(SecondWriterFinder.FindForCommand(DeclaredStack.Read(_sample.State, "shop"), command));
+    }
+
+    private static Service CreateCommand(ServiceSpec spec) =>
+        new SampleObjects(seed: 2).Service("db") with
+        {
+            FileSpec = spec,
+            OneOffOf = "db",
+        };
 
     private static string CreateDatabase(string name, string source, string deploy) =>
         $"{name}: {{image: postgres, deploy: {{{deploy}}}, volumes: ['{source}:{PgPath}']}}";
@@ -220,12 +390,17 @@ public sealed class DangerFinderTests
 
     private StackSpec Declare(string services) => _sample.Declare($"services: {{{services}}}\n{Volumes}");
 
-    private List<string> Find(string before, string after, string kind)
+    private void DeclareBank(string services) =>
+        _sample.Declare($"services: {{{services}}}\nvolumes: {{data: {{name: shop_data}}}}", "bank");
+
+    private List<string> Find(string before, string after, string kind) =>
+        [.. FindAll(before, after).Where(danger => danger.Kind == kind).Select(danger => danger.Subject)];
+
+    private List<SuspectedDanger> FindAll(string before, string after, bool isUnattended = false)
     {
         Declare(before);
         var previous = _sample.State;
         Declare(after);
-        var dangers = DangerFinder.Find(previous, _sample.State, "shop", isUnattended: false);
-        return [.. dangers.Where(danger => danger.Kind == kind).Select(danger => danger.Subject)];
+        return DangerFinder.Find(previous, _sample.State, "shop", isUnattended);
     }
 }

@@ -16,6 +16,15 @@ public sealed class BackupRetentionTests
     private static readonly VolumeBackupPolicy KeepOne = new("@hourly", Keep: 1);
 
     [Fact]
+    public void A_volume_has_not_shrunk_because_another_is_empty()
+    {
+        var backup = SampleState.CreateBackup();
+        backup = backup with { Snapshots = [.. backup.Snapshots, new("shop_log", "l", 0, 0, 0)] };
+
+        Assert.Null(BackupRetention.DescribeShrink(backup, backup));
+    }
+
+    [Fact]
     public void The_last_backup_of_each_hour_day_week_and_month_is_kept()
     {
         var backups = Enumerable.Range(0, 60 * 48).Select(age => Create(age * 0.5)).ToList();

@@ -1,4 +1,5 @@
 using Gantry.Manager.Orchestration.Planning.Conditions;
+using Gantry.Model.Ids;
 using Gantry.Model.Users;
 using Gantry.UnitTests.Manager.State;
 
@@ -15,6 +16,7 @@ public sealed class TokenConditionsTests
     [InlineData(CredentialPurpose.Automation, false, 90, false, true)]
     [InlineData(CredentialPurpose.CliLogin, true, 89, false, false)]
     [InlineData(CredentialPurpose.Job, true, 89, false, false)]
+    [InlineData(CredentialPurpose.Automation, true, 10, false, false)]
     public void Only_the_expiry_of_a_token_that_a_program_relies_on_is_a_condition(
         CredentialPurpose purpose,
         bool isUsed,
@@ -35,5 +37,26 @@ public sealed class TokenConditionsTests
 
         Assert.Equal(isShown, TokenConditions.Derive(sample.State, start.AddDays(day)).Any());
         Assert.Equal(isForgotten, TokenConditions.IsForgotten(token, start.AddDays(day)));
+    }
+
+    [Theory]
+    [InlineData("ci", false)]
+    [InlineData("other", true)]
+    public void Only_a_later_token_of_the_same_name_ends_the_condition(string name, bool isShown)
+    {
+        var (sample, start) = (new SampleState(), SampleObjects.Time);
+        var token = sample.Put(
+            new Credential(default, CredentialKind.Token, "ann", "ci", start, start.AddDays(90)) { LastUsedAt = start }
+        );
+        sample.Put(
+            token with
+            {
+                Id = IdGenerator.CreateSeeded(1).CreateCredentialId(),
+                Name = name,
+                ExpiresAt = start.AddDays(700),
+            }
+        );
+
+        Assert.Equal(isShown, TokenConditions.Derive(sample.State, start.AddDays(89)).Any());
     }
 }
