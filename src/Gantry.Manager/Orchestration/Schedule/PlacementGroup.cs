@@ -20,8 +20,8 @@ internal sealed record PlacementGroup(IReadOnlyList<ServiceSpec> Members)
         var specs = state
             .GetServices(service.Stack)
             .Where(other => other.OneOffOf is null && !other.IsRemoved)
-            .Select(other => other.FileSpec);
-        return Find(service.FileSpec, specs, volume => state.FindVolume(volume) is { Spec.IsPersistent: false });
+            .Select(other => other.Spec);
+        return Find(service.Spec, specs, volume => state.FindVolume(volume) is { Spec.IsPersistent: false });
     }
 
     /// <param name="stack">All services of the stack.</param>
@@ -55,10 +55,11 @@ internal sealed record PlacementGroup(IReadOnlyList<ServiceSpec> Members)
         if (members.Count == 1)
             return null;
 
-        // A service with data cannot follow another one, so it leads.
+        // A service with data cannot follow another one, so it leads. Several replicas can follow one, but not the reverse.
         var ordered = members
             .OrderBy(member => member.Container.SidecarOf is not null)
             .ThenBy(member => member.Container.GetVolumeNames().All(isTmpfs))
+            .ThenBy(member => member.Replicas)
             .ThenBy(member => member.Name, StringComparer.Ordinal);
         return new PlacementGroup([.. ordered]);
     }
