@@ -22,9 +22,12 @@ internal sealed class AssignmentMirror
         var networks = update.Networks?.Select(network =>
             network.ApplyTo(_all.Networks?.FirstOrDefault(known => known.Spec.Name == network.Spec.Name))
         );
-        _all = _all with
+        _all = Merge(update) with { Networks = networks?.ToList() ?? _all.Networks };
+    }
+
+    private Assignments Merge(Assignments update) =>
+        _all with
         {
-            Networks = networks?.ToList() ?? _all.Networks,
             Routes = update.Routes ?? _all.Routes,
             Ingress = update.Ingress ?? _all.Ingress,
             Volumes = update.Volumes ?? _all.Volumes,
@@ -35,7 +38,6 @@ internal sealed class AssignmentMirror
             Managers = update.Managers ?? _all.Managers,
             SecretsOnDisk = update.SecretsOnDisk ?? _all.SecretsOnDisk,
         };
-    }
 
     /// <summary>Returns the result as JSON, without what a worker knows from its own reports, and with sets in order.</summary>
     public string Format()

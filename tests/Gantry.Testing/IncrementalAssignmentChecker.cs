@@ -2,7 +2,6 @@ using Gantry.Manager.Dispatch;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Wire;
-using Xunit;
 
 namespace Gantry.Testing;
 

@@ -1,4 +1,3 @@
-using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Wire;
 

@@ -195,7 +195,7 @@ internal sealed record NodeWorkloads
             Blocks = network.Blocks.GetValueOrDefault(node) ?? [],
             Ipv6Subnet = spec.SpansNodes ? spec.GetIpv6Subnet($"{state.Settings.ClusterId}") : null,
             Ipv6Blocks = network.Ipv6Blocks.GetValueOrDefault(node) ?? [],
-            FixedAddresses = fixedAddresses.Distinct().Order(StringComparer.Ordinal).ToArray(),
+            FixedAddresses = [.. fixedAddresses.Distinct().Order(StringComparer.Ordinal)],
         };
     }
 }

@@ -23,7 +23,7 @@ internal sealed class NodeRunner(NodeRole command, ServerSettings settings, Node
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
-    private volatile ManagerHost? _host;
+    private volatile RequestRouter? _router;
 
     /// <summary>The backup to restore before the start; null for a normal start.</summary>
     public RestoreSource? Backup { get; init; }
@@ -32,7 +32,7 @@ internal sealed class NodeRunner(NodeRole command, ServerSettings settings, Node
     public RecoveryKey? RecoveryKey { get; init; }
 
     /// <summary>The cluster's state if this node leads; otherwise null.</summary>
-    public Snapshot? State => _host?.Router.Term?.Store.Current;
+    public Snapshot? State => _router?.Term?.Store.Current;
 
     /// <summary>Returns when the node has stopped after a cancellation.</summary>
     /// <exception cref="NodeException">The node cannot start or continue.</exception>
@@ -83,7 +83,8 @@ internal sealed class NodeRunner(NodeRole command, ServerSettings settings, Node
 
     private async Task RunManagerAsync(NodeContext node, CancellationToken ct)
     {
-        await using var host = _host = new ManagerHost(node);
+        await using var host = new ManagerHost(node);
+        _router = host.Router;
         while (!ct.IsCancellationRequested && IsManager(node))
         {
             node.Restorer.ThrowIfIncomplete();

@@ -143,7 +143,8 @@ internal abstract record DnsDecision
     private DnsDecision() { }
 
     /// <summary>Send no reply.</summary>
-    internal sealed record Drop : DnsDecision;
+    /// <param name="AwaitsClient">Whether there will be an answer as soon as a starting container has its addresses.</param>
+    internal sealed record Drop(bool AwaitsClient = false) : DnsDecision;
 
     /// <summary>Forward the query to the upstream resolvers.</summary>
     internal sealed record Forward : DnsDecision;

@@ -46,11 +46,8 @@ internal sealed class DnsQueryHandler(
         var table = names();
         var view = table.FindView(client);
         var result = DnsQuery.Read(packet, out query);
-        var ownName = result == QueryParseResult.Query ? FindOwnName(query, client) : null;
-        var decision = ownName?.Decide(query.Type) ?? DnsAnswerPolicy.Decide(result, query, view, table);
-        if (ownName is { Addresses: [] } || CanAnswerChange(result, decision, table, client))
-            return true;
-        if (MayExistElsewhere(decision, query, client))
+        var decision = Decide(result, query, client, table, view);
+        if (CanAnswerChange(result, decision, table, client) || MayExistElsewhere(decision, query, client))
             return true;
         if (decision is DnsDecision.Forward && upstreams.Find(query, view?.Servers ?? []) is { } known)
         {
@@ -97,7 +94,10 @@ internal sealed class DnsQueryHandler(
     )
     {
         var limit = DnsReplyWriter.GetSizeLimit(query, overTcp);
-        await starting.WaitWhileAsync(() => AwaitsClient(query, client), ct);
+        await starting.WaitWhileAsync(
+            () => CanAnswerChange(QueryParseResult.Query, DecideNow(query, client), names(), client),
+            ct
+        );
         var decision = DecideNow(query, client);
         if (MayExistElsewhere(decision, query, client))
             decision = await ClusterNames!.GetAsync() is { } all
@@ -124,22 +124,31 @@ internal sealed class DnsQueryHandler(
     private DnsDecision DecideNow(in DnsQuery query, IPAddress client)
     {
         var table = names();
-        return FindOwnName(query, client)?.Decide(query.Type)
-            ?? DnsAnswerPolicy.Decide(QueryParseResult.Query, query, table.FindView(client), table);
+        return Decide(QueryParseResult.Query, query, client, table, table.FindView(client));
     }
 
-    private OwnName? FindOwnName(in DnsQuery query, IPAddress client) =>
-        query.Type is RecordType.A or RecordType.Aaaa ? OwnNames?.FindOwnName(query.Name, client) : null;
+    private DnsDecision Decide(
+        QueryParseResult result,
+        in DnsQuery query,
+        IPAddress client,
+        NameTable table,
+        ClientVisibleNames? view
+    )
+    {
+        var asksForAddress = result == QueryParseResult.Query && query.Type is RecordType.A or RecordType.Aaaa;
+        var ownName = asksForAddress ? OwnNames?.FindOwnName(query.Name, client) : null;
+        return ownName?.Decide(query.Type) ?? DnsAnswerPolicy.Decide(result, query, view, table);
+    }
 
-    private bool AwaitsClient(in DnsQuery query, IPAddress client) =>
-        FindOwnName(query, client) is { Addresses: [] }
-        || CanAnswerChange(QueryParseResult.Query, DecideNow(query, client), names(), client);
-
-    private bool CanAnswerChange(QueryParseResult result, DnsDecision decision, NameTable table, IPAddress client) =>
-        result == QueryParseResult.Query
-        && decision is DnsDecision.Drop or DnsDecision.EmptyReply { Code: ResponseCode.NameError }
-        && starting.IsAnyExpected
-        && !table.ContainsClient(client);
+    private bool CanAnswerChange(QueryParseResult result, DnsDecision decision, NameTable table, IPAddress client)
+    {
+        if (decision is DnsDecision.Drop { AwaitsClient: true })
+            return true;
+        return result == QueryParseResult.Query
+            && decision is DnsDecision.Drop or DnsDecision.EmptyReply { Code: ResponseCode.NameError }
+            && starting.IsAnyExpected
+            && !table.ContainsClient(client);
+    }
 
     // Answering from memory costs little more than rate-limiting the query.
     private bool IsRateLimited(ClientVisibleNames? view, DnsDecision decision, IPAddress client) =>

@@ -21,7 +21,7 @@ internal sealed record OwnName(string Stack, string Service, IReadOnlyList<IPAdd
     public DnsDecision Decide(ushort recordType)
     {
         if (Addresses.Count == 0)
-            return new DnsDecision.Drop();
+            return new DnsDecision.Drop(AwaitsClient: true);
 
         var service = new DnsServiceEntry(Stack, Service, [], []);
         var targets = Addresses

@@ -58,7 +58,7 @@ internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogge
         // Engines before API 1.44 accept only one network at creation. The others are connected before the start, so
         // that the process finds them all.
         foreach (var attachment in task.Container.Networks.Skip(1))
-            await ConnectAsync(task, id, attachment, ct);
+            await ConnectAsync(id, attachment, ct);
         return (id, warnings);
     }
 
@@ -83,12 +83,7 @@ internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogge
         return isOurs ? existing.Id : throw taken;
     }
 
-    private async Task ConnectAsync(
-        AssignedTask task,
-        string container,
-        NetworkAttachment attachment,
-        CancellationToken ct
-    )
+    private async Task ConnectAsync(string container, NetworkAttachment attachment, CancellationToken ct)
     {
         try
         {

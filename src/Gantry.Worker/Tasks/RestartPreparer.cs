@@ -99,7 +99,7 @@ internal sealed class RestartPreparer(TaskRunnerContext context)
         {
             var mac = (index == 0 ? task.Container.MacAddress : null) ?? attachment.MacAddress;
             var own = addresses.Where(a => a.Network == attachment.Network).Select(a => a.Address).ToList();
-            await PinAsync(task, container, attachment with { MacAddress = mac }, own, ct);
+            await PinAsync(container, attachment with { MacAddress = mac }, own, ct);
         }
 
         return null;
@@ -129,7 +129,6 @@ internal sealed class RestartPreparer(TaskRunnerContext context)
         );
 
     private async Task PinAsync(
-        AssignedTask task,
         ContainerDetails container,
         NetworkAttachment attachment,
         List<string> addresses,
@@ -154,21 +153,16 @@ internal sealed class RestartPreparer(TaskRunnerContext context)
         };
         try
         {
-            await ConnectAsync(task, container.Id, pinned, ct);
+            await ConnectAsync(container.Id, pinned, ct);
         }
         catch (EngineException ex) when (ex.Failure == EngineFailureReason.Refused)
         {
             // An external network that was created without a subnet accepts no fixed address.
-            await ConnectAsync(task, container.Id, attachment, ct);
+            await ConnectAsync(container.Id, attachment, ct);
         }
     }
 
-    private Task ConnectAsync(
-        AssignedTask task,
-        string container,
-        NetworkAttachment attachment,
-        CancellationToken ct
-    ) =>
+    private Task ConnectAsync(string container, NetworkAttachment attachment, CancellationToken ct) =>
         Engine.Networks.ConnectAsync(
             attachment.Network,
             container,

@@ -72,7 +72,7 @@ public sealed class ShopUpgradeTests
     private static string FormatGroups(int version) =>
         $$"""
             x-service: &service
-              image: {{Sleeper.Image}}
+              image: busybox:1.36
               command: sleep 3600
               stop_signal: SIGKILL
               environment: {VERSION: '{{version}}'}
