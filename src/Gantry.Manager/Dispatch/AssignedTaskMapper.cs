@@ -35,7 +35,7 @@ internal static class AssignedTaskMapper
             PlainNetworks = stack?.PlainNetworks,
             AwaitsStartApproval = AwaitsStartApproval(state, task, service),
             StartTimeout = FindStartTimeout(task, service),
-            RoutePort = service?.FileSpec.FindMainPort(),
+            RoutePort = service is null ? null : state.FindMainPort(service),
             RoutePorts = FindRoutePorts(service),
             NetworkSidecars = CountNetworkSidecars(state, service, task),
             IsOnlyReplica = IsOnlyReplica(service),
@@ -193,7 +193,7 @@ internal static class AssignedTaskMapper
 
     private static int CountNetworkSidecars(Snapshot state, Service? service, ServiceTask host)
     {
-        if (service?.FileSpec.FindMainPort() is null)
+        if (service is null || state.FindMainPort(service) is null)
             return 0;
         return state
             .GetNetworkSidecars(service)

@@ -60,6 +60,18 @@ internal static class DeclaredServiceQueries
                 .GetServices(service.Stack)
                 .Where(other => !other.IsRemoved && other.Spec.Container.Namespaces?.NetworkService == service.Name);
 
+        /// <summary>
+        /// Returns the port that a new task must listen on; null if there is none. A health check usually makes that wait needless,
+        /// but it says nothing about a port of a sidecar.
+        /// </summary>
+        public int? FindMainPort(Service service)
+        {
+            if (service.FileSpec.FindMainPort() is { } main)
+                return main;
+            var published = service.FileSpec.Ports.FirstOrDefault(port => port.Protocol == "tcp");
+            return published is not null && state.GetNetworkSidecars(service).Any() ? published.Target : null;
+        }
+
         /// <summary>Returns the full names of the matching services that exist or are about to, in order.</summary>
         public List<string> FindDeclaredServices(Func<ServiceSpec, bool> matches) =>
             [

@@ -7,14 +7,18 @@ namespace Gantry.SimulatedTests.Network;
 public sealed class SidecarTests
 {
     private const string WithData = "volumes: ['data:/data']";
+    private const string Checked = "healthcheck: {test: [CMD, check], interval: 5s}";
+    private const string Dependent = "depends_on: {vpn: {condition: service_healthy} }";
 
     [Theory]
     [InlineData("")]
     [InlineData("x-gantry: {release: {strategy: blue-green, keep_old: 5m} }")]
     [InlineData("deploy: {replicas: 3}")]
-    public async Task The_port_is_served_throughout_an_update_of_both(string vpn)
+    [InlineData(Checked)]
+    [InlineData(Checked, Dependent)]
+    public async Task The_port_is_served_throughout_an_update_of_both(string vpn, string app = "")
     {
-        await using var cluster = await StartAsync(Compose("old", vpn));
+        await using var cluster = await StartAsync(Compose("old", vpn, app));
         cluster.Stepped += () =>
         {
             var backends = cluster["one"].GetBackends(8080);
@@ -22,7 +26,7 @@ public sealed class SidecarTests
             Assert.All(backends, backend => Assert.NotEmpty(ListApps(cluster, backend!)));
         };
 
-        await cluster.DeployAsync("shop", Compose("new", vpn), "--timeout 2m");
+        await cluster.DeployAsync("shop", Compose("new", vpn, app), "--timeout 2m");
         await cluster.AdvanceAsync(TimeSpan.FromMinutes(6));
 
         Assert.All(cluster.RunningContainers(), container => Assert.Equal("new", container.GetVariable("VERSION")));
@@ -61,6 +65,49 @@ public sealed class SidecarTests
         Assert.Single(ListApps(cluster, Assert.Single(cluster["one"].GetBackends(8080))!));
     }
 
+    [Theory]
+    [InlineData(Checked)]
+    [InlineData($"{Checked}, {WithData}")]
+    public async Task A_sidecar_that_crashes_beside_a_healthy_new_task_rolls_both_back(string vpn)
+    {
+        await using var cluster = await StartAsync(Compose("old", vpn, Dependent));
+        cluster.WriteFile(
+            "compose.yaml",
+            Compose("new", vpn, Dependent)
+                .Replace("app: {image: 'sim:runs'", "app: {image: 'sim:exit-3-after-500ms'", StringComparison.Ordinal)
+        );
+
+        await cluster.RunAsync("deploy shop --yes --timeout 5m", ExitCode.DeploymentFailed);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+
+        Assert.Equal(["1 old", "1 old"], cluster.ListVersions());
+    }
+
+    [Fact]
+    public async Task A_sidecar_that_depends_on_another_starts_as_soon_as_that_is_healthy()
+    {
+        await using var cluster = await StartAsync(AddSecond("old"));
+
+        await cluster.DeployAsync("shop", AddSecond("new"), "--detach");
+        await cluster.AdvanceUntilAsync(() =>
+            cluster.RunningContainers("shop_app").Exists(app => app.IsHealthy && app.GetVariable("VERSION") == "new")
+        );
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(3));
+
+        Assert.Contains(cluster.RunningContainers("shop_second"), second => second.GetVariable("VERSION") == "new");
+
+        static string AddSecond(string version) =>
+            Compose(version, Checked, $"{Dependent}, {Checked}")
+                .Replace(
+                    "volumes: {data",
+                    $$"""
+                      second: {image: 'sim:runs', environment: {VERSION: {{version}} }, network_mode: 'service:vpn', depends_on: {app: {condition: service_healthy} } }
+                    volumes: {data
+                    """,
+                    StringComparison.Ordinal
+                );
+    }
+
     [Fact]
     public async Task A_sidecar_with_data_follows_the_traffic_of_a_blue_green_release()
     {
@@ -77,8 +124,6 @@ public sealed class SidecarTests
     [Fact]
     public async Task A_sidecar_that_depends_on_a_healthy_service_waits_for_its_own_task()
     {
-        const string Checked = "healthcheck: {test: [CMD, check], interval: 20s}";
-        const string Dependent = "depends_on: {vpn: {condition: service_healthy} }";
         await using var cluster = await StartAsync(Compose("old", Checked, Dependent));
         cluster.Stepped += () =>
             Assert.All(cluster.RunningContainers("shop_vpn").Where(vpn => !vpn.IsHealthy), vpn =>

@@ -126,7 +126,7 @@ internal sealed record PublishedPortRoutes
         NodeId? node
     )
     {
-        var backends = SelectEndpoints(port, endpoints, node)
+        var backends = SelectEndpoints(state, port, endpoints, node)
             .ConvertAll(endpoint => new PortRouteBackend(
                 endpoint.Address,
                 GetTargetPort(state, port, endpoint),
@@ -148,6 +148,7 @@ internal sealed record PublishedPortRoutes
 
     // The kernel cannot try another container when one refuses a connection, as the ingress does.
     private static List<ServiceEndpoint> SelectEndpoints(
+        Snapshot state,
         ServicePort port,
         List<ServiceEndpoint> endpoints,
         NodeId? node
@@ -156,7 +157,7 @@ internal sealed record PublishedPortRoutes
         var reachable = endpoints.FindAll(e =>
             e.IsReachableFrom(node) && (port.OnlyRevision ?? e.Revision) == e.Revision
         );
-        if (port.Port.Target != port.Service.FileSpec.FindMainPort())
+        if (port.Port.Target != state.FindMainPort(port.Service))
             return reachable;
         var listening = reachable.FindAll(endpoint => !endpoint.IsPortClosed);
         return listening.Count > 0 ? listening : reachable;

@@ -43,12 +43,22 @@ internal sealed class SidecarReconciler(
         var state = context.Tx.Base;
         if (!IsOne(service) || FindHost(state, service) is not { } host)
             return false;
-        if (host.Rollout is { IsPaused: false } && !RolloutProgressLimit.HasStepsLeft(host, host.Rollout))
+        var tasks = state.GetTasks(host.Id).Where(task => task.IsLive && task.HoldsResources).ToList();
+        if (IsUpdating(host) && tasks.Exists(task => task.Revision != host.Revision))
             return true;
-        return SlotTasks
-            .ListForService(state, host)
-            .Any(slot => slot.Tasks.Count(task => task.IsLive && task.HoldsResources) > 1);
+        return SlotTasks.ListForService(state, host).Any(slot => slot.Tasks.Count(tasks.Contains) > 1);
     }
+
+    /// <summary>Whether the update of its host service is not over, so that the sidecar's new version may yet have to start.</summary>
+    public static bool IsHostUpdating(ReconcileContext context, Service service) =>
+        IsOne(service) && FindHost(context.Tx.Base, service) is { } host && IsUpdating(host);
+
+    /// <summary>Whether the host task is of a deploy that has changed the sidecar too.</summary>
+    public static bool IsUpdatedWith(Snapshot state, Service service, ServiceTask host) =>
+        state.Find(host.ServiceId) is { } owner
+        && IsUpdating(owner)
+        && host.Revision == owner.Revision
+        && owner.UpdatedAt >= service.UpdatedAt;
 
     /// <summary>Whether its host task only stays for a rollback, after the switch of a blue-green release.</summary>
     public static bool IsBesideKeptHost(Snapshot state, ServiceTask task) =>
@@ -69,8 +79,7 @@ internal sealed class SidecarReconciler(
 
         var newest = started[0];
         var next = slot.GetBeside(newest).Tasks.LastOrDefault(task => task.IsLive);
-        var hasRoom = next is not { Observed.IsUnschedulable: true };
-        var runsTwice = hasRoom && StartFirstPolicy.CanRunTwice(context.Tx.State, service, next);
+        var runsTwice = CanRunTwice(next);
         if (!runsTwice && next is not null)
             slot = HandOver(slot, newest, next);
 
@@ -79,14 +88,15 @@ internal sealed class SidecarReconciler(
         var served = started.FindAll(host => host == newest || (runsTwice && !HasHandedOver(slot, host)));
         foreach (var host in served.Where(IsRunning))
         {
-            var runsElsewhere = slot.Tasks.Any(task => task.HostTask != host.Id && MayRun(task));
-            var isHeld = AwaitsHealth(host) || (runsElsewhere && !mayOverlap);
-            reconcile(slot.GetBeside(host) with { IsHeld = isHeld });
+            reconcile(slot.GetBeside(host) with { IsHeld = IsHeld(slot, host, mayOverlap) });
             slot = slot.Reload(context, service.Id);
         }
 
         return slot;
     }
+
+    private static bool IsUpdating(Service host) =>
+        host.Rollout is { IsPaused: false } && !RolloutProgressLimit.HasStepsLeft(host, host.Rollout);
 
     private static Service? FindHost(Snapshot state, Service service) =>
         state.FindService(service.Stack, service.Spec.Container.SidecarOf!) is { IsRemoved: false } host ? host : null;
@@ -96,11 +106,10 @@ internal sealed class SidecarReconciler(
     {
         if (FindHost(state, service) is not { } host)
             return [];
-        return state
+        var tasks = state
             .GetTasks(host.Id)
-            .Where(task => task.IsLive && task.Slot == slot.Slot && (slot.Node is null || task.NodeId == slot.Node))
-            .OrderByDescending(task => (task.Revision == host.Revision, task.CreatedAt))
-            .ToList();
+            .Where(task => task.IsLive && task.Slot == slot.Slot && (slot.Node is null || task.NodeId == slot.Node));
+        return [.. tasks.OrderByDescending(task => (task.Revision == host.Revision, task.CreatedAt))];
     }
 
     private static bool IsRunning(ServiceTask host) => host is { State: TaskState.Running, Observed.HasExited: false };
@@ -109,6 +118,15 @@ internal sealed class SidecarReconciler(
         slot.GetBeside(host).Tasks.All(task => task.IsStopRequested);
 
     private static bool MayRun(ServiceTask task) => !task.IsOver && task.Desired != DesiredTaskState.Ready;
+
+    private bool CanRunTwice(ServiceTask? next) =>
+        next is not { Observed.IsUnschedulable: true } && StartFirstPolicy.CanRunTwice(context.Tx.State, service, next);
+
+    private bool IsHeld(SlotTasks slot, ServiceTask host, bool mayOverlap)
+    {
+        var runsElsewhere = slot.Tasks.Any(task => task.HostTask != host.Id && MayRun(task));
+        return AwaitsHealth(host) || (runsElsewhere && !mayOverlap);
+    }
 
     // That another task of the host service is healthy is not enough: a VPN must be up in this network.
     private bool AwaitsHealth(ServiceTask host) =>

@@ -29,7 +29,7 @@ internal sealed record SlotReplacement(Snapshot State, Service Service, bool Can
         if (
             state.Find(next.ServiceId) is { Rollout: { ServedPort: { } port } rollout } service
             && rollout.ToRevision == next.Revision
-            && port == service.FileSpec.FindMainPort()
+            && port == state.FindMainPort(service)
         )
             return true;
         return state

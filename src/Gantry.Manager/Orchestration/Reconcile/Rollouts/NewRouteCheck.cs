@@ -1,4 +1,3 @@
-using Gantry.Manager.State;
 using Gantry.Model.Ingress;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;

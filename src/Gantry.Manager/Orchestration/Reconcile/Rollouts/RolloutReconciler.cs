@@ -113,16 +113,16 @@ internal static class RolloutReconciler
             ? new Rollout(GetSourceRevision(context, service, slots, old), service.Revision, context.Now)
             {
                 IsRollback = service.IsRollingBack,
-                ServedPort = FindServedPort(service, slots),
+                ServedPort = FindServedPort(context.Tx.State, service, slots),
             }
             : null;
     }
 
     // An update that is replaced, as by its rollback, may already have stopped the last task that listened.
-    private static int? FindServedPort(Service service, IReadOnlyList<SlotTasks> slots)
+    private static int? FindServedPort(Snapshot state, Service service, IReadOnlyList<SlotTasks> slots)
     {
         // With failure_action: continue, no deadline would end the wait.
-        if (service.FailureAction == UpdateFailureAction.Continue || service.FileSpec.FindMainPort() is not { } port)
+        if (service.FailureAction == UpdateFailureAction.Continue || state.FindMainPort(service) is not { } port)
             return null;
         var isServed = slots
             .SelectMany(slot => slot.Tasks)
@@ -202,6 +202,7 @@ internal static class RolloutReconciler
             RolloutProgressLimit.HasStepsLeft(service, rollout) || (rollout.IsPaused && slots.Count == 0);
         return
             waitsForUser
+            || SidecarReconciler.IsHostUpdating(context, service)
             || RequestGate.Holds(context, service)
             || RequestLimit.FindCheck(service)?.Failure is not null
             || slots.Any(s => s.FindOld(service.Revision) is not null)

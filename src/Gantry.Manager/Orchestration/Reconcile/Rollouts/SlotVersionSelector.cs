@@ -11,6 +11,7 @@ namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
 /// </summary>
 internal sealed class SlotVersionSelector
 {
+    private readonly Snapshot _state;
     private readonly Service _service;
     private readonly Rollout? _rollout;
     private readonly bool _canStart;
@@ -26,7 +27,11 @@ internal sealed class SlotVersionSelector
         bool canStart
     )
     {
-        (_service, _rollout, _slots, _canStart) = (service, rollout, slots, canStart);
+        _state = state;
+        _service = service;
+        _rollout = rollout;
+        _slots = slots;
+        _canStart = canStart;
         _previousReplicas = previous.FileSpec!.Replicas;
         Previous = service.WithRevision(previous);
         MayStartPrevious = ServiceStartPrerequisiteCheck.CanRefill(state, Previous);
@@ -63,6 +68,8 @@ internal sealed class SlotVersionSelector
             return HasSwitchedVersion(slot) ? SlotVersion.Current : SlotVersion.Previous;
         if (IsBeyondCanaries(index))
             return SelectBeyondCanaries(slot);
+        if (slot.Host is { } host && SidecarReconciler.IsUpdatedWith(_state, _service, host))
+            return SlotVersion.Current;
         if (!_canStart)
             return HasSwitchedVersion(slot) || IsAddedByDeploy(slot) ? SlotVersion.Current : SlotVersion.Previous;
         if (_service.ServingRevision == Previous.Revision)

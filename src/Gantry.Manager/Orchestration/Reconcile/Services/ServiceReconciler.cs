@@ -73,6 +73,16 @@ internal static class ServiceReconciler
             canStart && !SidecarReconciler.IsHostChanging(context, service)
         );
 
+        RecordHistory(context, service, slots);
+
+        SlotTasks ReconcileVersion(int index, SlotTasks slot) =>
+            versions?.Select(index, slot) is { } version and not SlotVersion.Current
+                ? ReconcilePreviousRevision(context, service, slot, versions, version, budget, leaving)
+                : ReconcileSlot(context, service, slot, canStart, budget, leaving);
+    }
+
+    private static void RecordHistory(ReconcileContext context, Service service, List<SlotTasks> slots)
+    {
         if (!context.IsPlan)
         {
             FrequentRestartTracker.Apply(context, service);
@@ -82,11 +92,6 @@ internal static class ServiceReconciler
         // A plan shows no history.
         if (!context.IsPlan || service.IsRemoved)
             TaskHistoryPruner.Apply(context, service);
-
-        SlotTasks ReconcileVersion(int index, SlotTasks slot) =>
-            versions?.Select(index, slot) is { } version and not SlotVersion.Current
-                ? ReconcilePreviousRevision(context, service, slot, versions, version, budget, leaving)
-                : ReconcileSlot(context, service, slot, canStart, budget, leaving);
     }
 
     private static IEnumerable<(int Slot, NodeId? Node)> GetDesiredSlots(ReconcileContext context, Service service)

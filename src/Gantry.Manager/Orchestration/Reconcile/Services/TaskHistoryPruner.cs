@@ -66,11 +66,14 @@ internal static class TaskHistoryPruner
             : slot.Slot <= service.Spec.Replicas;
         if (!isWanted || task.Revision != service.Revision)
             return false;
-        if (task.HostTask is { } id && context.Tx.Find(id) is { IsLive: true } host)
-            slot = slot.GetBeside(host);
+        slot = SelectPeers(context, slot, task);
         var end = slot.HasLive ? context.Now : slot.Newest?.EndedAt ?? context.Now;
         return task.Id == slot.Newest?.Id || RestartDecision.IsInWindow(task, service.Spec.Restart, end);
     }
+
+    // A sidecar is restarted by what happened beside its own host.
+    private static SlotTasks SelectPeers(ReconcileContext context, SlotTasks slot, ServiceTask task) =>
+        task.HostTask is { } id && context.Tx.Find(id) is { IsLive: true } host ? slot.GetBeside(host) : slot;
 
     public static void ForgetRevisions(ReconcileContext context, Service service)
     {
