@@ -108,6 +108,22 @@ public sealed class SidecarTests
                 );
     }
 
+    [Theory]
+    [InlineData("deaf", "")]
+    [InlineData("new", "x-gantry: {release: {strategy: blue-green, keep_old: 1h} }, deploy: {replicas: 2}")]
+    public async Task A_sidecar_can_be_changed_while_the_old_tasks_of_its_service_still_run(string first, string vpn)
+    {
+        await using var cluster = await StartAsync(Compose("old", vpn));
+        await cluster.DeployAsync("shop", Compose(first, vpn), "--detach");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        await cluster.DeployAsync("shop", Compose(first, vpn, appVersion: "fixed"), "--timeout 2m");
+
+        Assert.All(cluster["one"].GetBackends(8080), backend =>
+            Assert.Equal("fixed", Assert.Single(ListApps(cluster, backend!)).GetVariable("VERSION"))
+        );
+    }
+
     [Fact]
     public async Task A_sidecar_with_data_follows_the_traffic_of_a_blue_green_release()
     {
@@ -189,11 +205,12 @@ public sealed class SidecarTests
             .RunningContainers("shop_app")
             .FindAll(app => app.Details.HostConfig.NetworkMode == $"container:{vpn.Details.Name.TrimStart('/')}");
 
-    private static string Compose(string version, string vpn = "", string app = "") =>
+    private static string Compose(string version, string vpn = "", string app = "", string? appVersion = null) =>
         $$"""
             services:
               vpn: {image: 'sim:runs', environment: {VERSION: {{version}} }, ports: ['8080:80'], {{vpn}} }
-              app: {image: 'sim:runs', environment: {VERSION: {{version}} }, network_mode: 'service:vpn', {{app}} }
+              app: {image: 'sim:runs', environment: {VERSION: {{appVersion
+                ?? version}} }, network_mode: 'service:vpn', {{app}} }
             volumes: {data: {} }
             """;
 }

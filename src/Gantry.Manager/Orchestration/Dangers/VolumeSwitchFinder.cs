@@ -70,9 +70,7 @@ internal static class VolumeSwitchFinder
 
     // Compose files have no way to say that a service was renamed.
     private static Service? FindRenamed(IEnumerable<Service> added, Service removed, Mount mount) =>
-        added
-            .Where(service => MayBeRenamed(service, removed, mount))
-            .MaxBy(service => MountsVolumeOf(service, removed));
+        added.Where(service => MayBeRenamed(service, removed, mount)).MaxBy(service => SharesVolume(service, removed));
 
     private static bool MayBeRenamed(Service added, Service removed, Mount mount)
     {
@@ -82,7 +80,7 @@ internal static class VolumeSwitchFinder
         return isDatabase && AnonymousVolume.FindMount(added.Container, mount.Target.TrimEnd('/')) is not null;
     }
 
-    private static bool MountsVolumeOf(Service added, Service removed)
+    private static bool SharesVolume(Service added, Service removed)
     {
         var earlier = removed.GetVolumes(removed.Container).ToList();
         return added

@@ -1,6 +1,5 @@
 using Gantry.Manager.Orchestration.Reconcile.Rollouts;
 using Gantry.Manager.Orchestration.Volumes;
-using Gantry.Manager.State;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
@@ -15,7 +14,8 @@ namespace Gantry.Manager.Orchestration.Reconcile;
 /// While the host task of a slot is replaced, the slot has two hosts:
 /// <list type="number">
 /// <item>A sidecar that may run twice starts beside the new host, and stops with the old one.</item>
-/// <item>Any other is prepared there. It moves when the old host stops or loses its traffic, or when the new host waits for a port that may be the sidecar's.</item>
+/// <item>Any other is prepared there. It moves when the old host stops or loses its traffic, or when the new host waits for a
+/// port that may be the sidecar's.</item>
 /// </list>
 /// </remarks>
 /// <param name="canStart">Whether the sidecar has what it needs to start.</param>
@@ -28,53 +28,15 @@ internal sealed class SidecarReconciler(
 {
     public static bool IsOne(Service service) => service.Spec.Container.SidecarOf is not null;
 
-    /// <summary>Returns the newest running host task of the slot. Null while there is none, and for a service that is no sidecar.</summary>
-    /// <remarks>Reads the state only for sidecars: a snapshot after each new task makes a large service slow to create.</remarks>
-    public static ServiceTask? FindHostTask(ReconcileContext context, Service service, SlotTasks slot) =>
-        IsOne(service) ? ListHostTasks(context.Tx.State, service, slot).Find(IsRunning) : null;
-
-    /// <summary>
-    /// Whether tasks of the sidecar's host service are being replaced. An update of the sidecar waits for that: each new host
-    /// gets the new version anyway.
-    /// </summary>
-    public static bool IsHostChanging(ReconcileContext context, Service service)
-    {
-        // An update of the host that fails in this round still counts, because its stack is rolled back only afterwards.
-        var state = context.Tx.Base;
-        if (!IsOne(service) || FindHost(state, service) is not { } host)
-            return false;
-        var tasks = state.GetTasks(host.Id).Where(task => task.IsLive && task.HoldsResources).ToList();
-        if (IsUpdating(host) && tasks.Exists(task => task.Revision != host.Revision))
-            return true;
-        return SlotTasks.ListForService(state, host).Any(slot => slot.Tasks.Count(tasks.Contains) > 1);
-    }
-
-    /// <summary>Whether the update of its host service is not over, so that the sidecar's new version may yet have to start.</summary>
-    public static bool IsHostUpdating(ReconcileContext context, Service service) =>
-        IsOne(service) && FindHost(context.Tx.Base, service) is { } host && IsUpdating(host);
-
-    /// <summary>Whether the host task is of a deploy that has changed the sidecar too.</summary>
-    public static bool IsUpdatedWith(Snapshot state, Service service, ServiceTask host) =>
-        state.Find(host.ServiceId) is { } owner
-        && IsUpdating(owner)
-        && host.Revision == owner.Revision
-        && owner.UpdatedAt >= service.UpdatedAt;
-
-    /// <summary>Whether its host task only stays for a rollback, after the switch of a blue-green release.</summary>
-    public static bool IsBesideKeptHost(Snapshot state, ServiceTask task) =>
-        task.HostTask is { } id
-        && state.Find(id) is { } host
-        && state.Find(host.ServiceId) is { } owner
-        && owner.ServingRevision == owner.Revision
-        && host.Revision != owner.Revision;
-
     /// <param name="reconcile">Reconciles the tasks beside one host, as the slot of any other service.</param>
     /// <returns>The whole slot afterwards; null if no host task runs.</returns>
     public SlotTasks? Apply(SlotTasks slot, Action<SlotTasks> reconcile)
     {
         slot = StopOrphans(slot);
-        var started = ListHostTasks(context.Tx.State, service, slot).FindAll(host => host.State == TaskState.Running);
-        if (!started.Exists(IsRunning))
+        var started = SidecarHosts
+            .ListTasks(context.Tx.State, service, slot)
+            .FindAll(host => host.State == TaskState.Running);
+        if (!started.Exists(SidecarHosts.IsRunning))
             return null;
 
         var newest = started[0];
@@ -86,7 +48,7 @@ internal sealed class SidecarReconciler(
         // Only a prepared task knows whether it takes over a database.
         var mayOverlap = runsTwice && next?.State >= TaskState.Ready;
         var served = started.FindAll(host => host == newest || (runsTwice && !HasHandedOver(slot, host)));
-        foreach (var host in served.Where(IsRunning))
+        foreach (var host in served.Where(SidecarHosts.IsRunning))
         {
             reconcile(slot.GetBeside(host) with { IsHeld = IsHeld(slot, host, mayOverlap) });
             slot = slot.Reload(context, service.Id);
@@ -94,25 +56,6 @@ internal sealed class SidecarReconciler(
 
         return slot;
     }
-
-    private static bool IsUpdating(Service host) =>
-        host.Rollout is { IsPaused: false } && !RolloutProgressLimit.HasStepsLeft(host, host.Rollout);
-
-    private static Service? FindHost(Snapshot state, Service service) =>
-        state.FindService(service.Stack, service.Spec.Container.SidecarOf!) is { IsRemoved: false } host ? host : null;
-
-    /// <summary>Returns the live tasks of the same slot, or on the same node for global services. The newest comes first.</summary>
-    private static List<ServiceTask> ListHostTasks(Snapshot state, Service service, SlotTasks slot)
-    {
-        if (FindHost(state, service) is not { } host)
-            return [];
-        var tasks = state
-            .GetTasks(host.Id)
-            .Where(task => task.IsLive && task.Slot == slot.Slot && (slot.Node is null || task.NodeId == slot.Node));
-        return [.. tasks.OrderByDescending(task => (task.Revision == host.Revision, task.CreatedAt))];
-    }
-
-    private static bool IsRunning(ServiceTask host) => host is { State: TaskState.Running, Observed.HasExited: false };
 
     private static bool HasHandedOver(SlotTasks slot, ServiceTask host) =>
         slot.GetBeside(host).Tasks.All(task => task.IsStopRequested);
@@ -153,7 +96,7 @@ internal sealed class SidecarReconciler(
     {
         foreach (var old in slot.Tasks.Where(task => task.IsLive && task.HostTask != host.Id))
         {
-            var isDue = IsNeededBy(host) || IsBesideKeptHost(context.Tx.State, old);
+            var isDue = IsNeededBy(host) || SidecarHosts.IsKept(context.Tx.State, old);
             var mustStop = old.State < TaskState.Running || (isDue && CanMakeWay(slot, old, next));
             if (mustStop && budget.Value.TryReserveStop(old))
                 context.Stop(old);

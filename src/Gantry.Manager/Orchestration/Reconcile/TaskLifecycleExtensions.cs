@@ -22,7 +22,7 @@ internal static class TaskLifecycleExtensions
             JobRun? run = null
         )
         {
-            var host = slot.Host ?? SidecarReconciler.FindHostTask(context, service, slot);
+            var host = slot.Host ?? SidecarHosts.FindRunning(context, service, slot);
             var task = new ServiceTask(
                 context.Ids.CreateTaskId(),
                 service.Id,

@@ -339,7 +339,7 @@ internal static class DeploymentProgressRecorder
         if (task.Desired >= DesiredTaskState.Shutdown)
             return true;
         var isOld = task.Revision != service.Revision && service.ServingRevision != service.Revision;
-        return isOld && !SidecarReconciler.IsBesideKeptHost(state, task);
+        return isOld && !SidecarHosts.IsKept(state, task);
     }
 
     /// <returns>

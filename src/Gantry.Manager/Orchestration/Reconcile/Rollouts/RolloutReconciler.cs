@@ -144,7 +144,7 @@ internal static class RolloutReconciler
         var superseded = slots
             .Where(slot => !IsMoving(context, service, slot))
             .SelectMany(slot =>
-                slot.Tasks.Where(t => t.IsLive && t.Revision != service.Revision)
+                slot.Tasks.Where(t => t.IsLive && t.Revision != service.Revision && !EndsWithHost(context, t))
                     .OrderByDescending(t => t.IsInService)
                     .ThenBy(t => t.Observed.IsPortClosed)
                     .ThenByDescending(t => t.Revision == rollout.FromRevision)
@@ -202,7 +202,7 @@ internal static class RolloutReconciler
             RolloutProgressLimit.HasStepsLeft(service, rollout) || (rollout.IsPaused && slots.Count == 0);
         return
             waitsForUser
-            || SidecarReconciler.IsHostUpdating(context, service)
+            || SidecarHosts.IsUpdating(context.Tx.Base, service)
             || RequestGate.Holds(context, service)
             || RequestLimit.FindCheck(service)?.Failure is not null
             || slots.Any(s => s.FindOld(service.Revision) is not null)
@@ -335,6 +335,9 @@ internal static class RolloutReconciler
             return false;
         }
 
+        if (EndsWithHost(context, old))
+            return IsSettled(context, service, next, isTrusted);
+
         var canStop = CanStop(context, service, slot, old, next, canStart);
 
         // An old task that has not started is not needed, unless the new one cannot serve in its place yet.
@@ -342,6 +345,10 @@ internal static class RolloutReconciler
             context.Stop(old);
         return canStop && IsSettled(context, service, next, isTrusted);
     }
+
+    // An update of the host that fails in this round still counts, because its stack is rolled back only afterwards.
+    private static bool EndsWithHost(ReconcileContext context, ServiceTask old) =>
+        old.State == TaskState.Running && SidecarHosts.IsLeaving(context.Tx.Base, old);
 
     private static bool IsServedByOld(Service service, ServiceTask old) =>
         service.ServingRevision == old.Revision && StartFirstPolicy.ShouldStartFirst(service);

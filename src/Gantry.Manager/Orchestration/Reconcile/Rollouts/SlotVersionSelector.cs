@@ -68,7 +68,7 @@ internal sealed class SlotVersionSelector
             return HasSwitchedVersion(slot) ? SlotVersion.Current : SlotVersion.Previous;
         if (IsBeyondCanaries(index))
             return SelectBeyondCanaries(slot);
-        if (slot.Host is { } host && SidecarReconciler.IsUpdatedWith(_state, _service, host))
+        if (slot.Host is { } host && SidecarHosts.IsUpdatedWith(_state, _service, host))
             return SlotVersion.Current;
         if (!_canStart)
             return HasSwitchedVersion(slot) || IsAddedByDeploy(slot) ? SlotVersion.Current : SlotVersion.Previous;

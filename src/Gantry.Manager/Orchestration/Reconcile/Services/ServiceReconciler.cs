@@ -66,12 +66,7 @@ internal static class ServiceReconciler
                 slots.Add(reconciled);
         }
 
-        RolloutReconciler.Apply(
-            context,
-            service,
-            slots,
-            canStart && !SidecarReconciler.IsHostChanging(context, service)
-        );
+        RolloutReconciler.Apply(context, service, slots, canStart);
 
         RecordHistory(context, service, slots);
 
