@@ -57,6 +57,7 @@
 - name: Concepts
   items:
     - href: reliability.md
+    - href: cluster-size.md
     - href: glossary.md
     - href: origins.md
     - href: flows/task-running.md
