@@ -15,6 +15,9 @@ internal sealed class CommandProbe(IEngine engine, TimeProvider time)
     public async Task<ProbeResult> ExecuteAsync(CreateExecRequest command, string container, CancellationToken ct)
     {
         var exec = await engine.Execs.CreateAsync(container, command, ct);
+
+        // The cleanup below would wait for a process that never starts.
+        ct.ThrowIfCancellationRequested();
         try
         {
             await using var session = await engine.Execs.StartAsync(exec, tty: false, ct);
@@ -47,7 +50,7 @@ internal sealed class CommandProbe(IEngine engine, TimeProvider time)
     // The engine has no call to stop an exec, and a hanging command would leave one more process at each interval.
     private async Task KillAsync(string exec, string container)
     {
-        using var timeoutCts = new CancellationTokenSource(CleanupTimeout);
+        using var timeoutCts = new CancellationTokenSource(CleanupTimeout, time);
         try
         {
             var details = await engine.Execs.InspectAsync(exec, timeoutCts.Token);
