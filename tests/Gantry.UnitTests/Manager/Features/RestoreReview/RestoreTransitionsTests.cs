@@ -1,7 +1,9 @@
+using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.RestoreReview;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Backups;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
@@ -113,6 +115,62 @@ public sealed class RestoreTransitionsTests : IAsyncLifetime
         Confirm(isForced: false);
 
         Assert.Equal(isLive, _tx.State.Tasks.Single().IsLive);
+    }
+
+    [Theory]
+    [InlineData(false, false, true)]
+    [InlineData(true, false, false)]
+    [InlineData(false, true, true)]
+    public void The_task_of_a_job_stays_unless_its_stack_is_stopped(bool isStopped, bool isUpdating, bool isLive)
+    {
+        var stack = _tx.State.FindStack("shop")!;
+        _tx.Put(stack with { IsStopped = isStopped, Revision = stack.Revision + (isUpdating ? 1 : 0) });
+        var job = _tx.State.Tasks.Single() with
+        {
+            Id = TaskId.Parse("dddddddddddddddd"),
+            Slot = 2,
+            Run = 1,
+            Observed = new(TaskState.Preparing, Now),
+        };
+        _tx.Put(job);
+        Report(new NodeInventory([Newer], []));
+
+        Confirm(isForced: false);
+
+        Assert.Equal(isLive, _tx.State.Find(job.Id)!.IsLive);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Only_the_other_managers_of_the_backup_are_former_managers(bool isManager)
+    {
+        _tx.Put(Node with { Id = OtherNode, Name = "n2", IsManager = isManager });
+
+        Begin(_tx);
+
+        Assert.Equal(isManager ? [OtherNode] : [], _tx.State.Settings.Restore!.FormerManagers ?? []);
+    }
+
+    [Fact]
+    public void A_second_confirmation_changes_nothing()
+    {
+        Confirm(isForced: true);
+        Confirm(isForced: true);
+
+        Assert.Single(_tx.Events, e => e.Type == RestoreEventType.Confirmed);
+    }
+
+    [Theory]
+    [InlineData("@daily", 1)]
+    [InlineData(BackupSettings.Off, 0)]
+    public void A_completed_restore_requests_a_backup_unless_backups_are_off(string schedule, int requests)
+    {
+        _tx.Put(_tx.State.GetBackupSettings() with { Schedule = schedule });
+
+        Assert.Null(Report(new NodeInventory([Known], [])));
+
+        Assert.Equal(requests, _tx.State.GetBackupStatus(BackupPlanId.Cluster).Requests);
     }
 
     [Fact]

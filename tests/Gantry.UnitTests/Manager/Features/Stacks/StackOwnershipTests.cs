@@ -33,18 +33,50 @@ public sealed class StackOwnershipTests
     {
         _sample.Put(SampleObjects.Volume(existing, owner) with { IsStandalone = isStandalone });
 
-        Assert.Equal(isRefused, Validate(isExternal: false).Count > 0);
-        Assert.Empty(Validate(isExternal: true));
+        Assert.Equal(isRefused, Validate(Shop with { Volumes = [new(declared)] }).Count > 0);
+        Assert.Empty(Validate(Shop with { Volumes = [new(declared, External: true)] }));
+    }
 
-        IReadOnlyList<string> Validate(bool isExternal) =>
-            new StackAdmissionChecks([]).Validate(
-                _sample.State,
-                Shop with
-                {
-                    Volumes = [new(declared, isExternal)],
-                },
-                hidesOwners: false
-            );
+    [Theory]
+    [InlineData("shop", "declared", false)]
+    [InlineData("bank", "declared", true)]
+    [InlineData("bank", "removed", false)]
+    [InlineData(null, "created", true)]
+    [InlineData(null, "external", false)]
+    public void The_network_of_another_owner_can_only_be_external(string? owner, string kind, bool isRefused)
+    {
+        var network = SampleObjects.Network("back", owner);
+        _sample.Put(
+            network with
+            {
+                IsRemoved = kind == "removed",
+                Spec = network.Spec with { External = kind == "external" },
+            }
+        );
+
+        Assert.Equal(isRefused, Validate(Shop with { Networks = [new("back")] }).Count > 0);
+        Assert.Empty(Validate(Shop with { Networks = [new("back") { External = true }] }));
+    }
+
+    [Theory]
+    [InlineData("network")]
+    [InlineData("subnet")]
+    [InlineData("volume")]
+    public void A_refusal_names_the_owner_only_to_a_caller_who_may_see_it(string taken)
+    {
+        const string Subnet = "fd00:1::/64";
+        _sample.Put(SampleObjects.Volume("data", "bank"));
+        _sample.Put(SampleObjects.Network("back", "bank"));
+        _sample.Put(SampleObjects.Network("bank_six", "bank") with { Spec = new("bank_six") { Ipv6Subnet = Subnet } });
+        var stack = taken switch
+        {
+            "network" => Shop with { Networks = [new("back")] },
+            "subnet" => Shop with { Networks = [new("six") { Ipv6Subnet = Subnet }] },
+            _ => Shop with { Volumes = [new("data")] },
+        };
+
+        Assert.Contains("bank", Assert.Single(Validate(stack)), StringComparison.Ordinal);
+        Assert.DoesNotContain("bank", Assert.Single(Validate(stack, hidesOwners: true)), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -61,4 +93,7 @@ public sealed class StackOwnershipTests
 
         Assert.Equal(isRefused, problems.Any());
     }
+
+    private IReadOnlyList<string> Validate(StackSpec stack, bool hidesOwners = false) =>
+        new StackAdmissionChecks([]).Validate(_sample.State, stack, hidesOwners);
 }

@@ -1,5 +1,6 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Volumes;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
 using Gantry.Manager.Transport;
@@ -98,7 +99,27 @@ public sealed class RemoveVolumeOperationTests : IAsyncLifetime
         Assert.Equal(hasRecord, _store.Current.FindVolume(SampleState.VolumeName) is not null);
     }
 
-    private async Task RemoveAsync(string nodes, RequestContext call, bool isEverywhere = false)
+    [Fact]
+    public async Task A_standalone_volume_keeps_its_record_if_a_service_is_deployed_during_its_removal()
+    {
+        _sample.Put(_sample.AddVolume("one listed") with { IsStandalone = true });
+        var service = new SampleState().EnsureService("db");
+
+        await Assert.ThrowsAsync<ApiProblemException>(() =>
+            RemoveAsync("one", ByOperator, isEverywhere: true, meanwhile: tx => tx.Put(service))
+        );
+
+        Assert.Single(_sent);
+        Assert.NotNull(_store.Current.FindVolume(SampleState.VolumeName));
+    }
+
+    /// <param name="meanwhile">Changes the store while a node is called.</param>
+    private async Task RemoveAsync(
+        string nodes,
+        RequestContext call,
+        bool isEverywhere = false,
+        Action<Transaction>? meanwhile = null
+    )
     {
         await _store.UpdateAsync(
             tx =>
@@ -109,12 +130,16 @@ public sealed class RemoveVolumeOperationTests : IAsyncLifetime
             },
             Ct
         );
-        var client = ScriptedWorker.CreateClient(
+        var client = new NodeClient(
             _store,
-            (_, command) =>
+            async (_, ct) =>
             {
-                _sent.Add((NodeCommand.RemoveVolume)command);
-                return new NodeCommandResponse();
+                await _store.UpdateAsync(tx => meanwhile?.Invoke(tx), ct);
+                return new ScriptedWorker(command =>
+                {
+                    _sent.Add((NodeCommand.RemoveVolume)command);
+                    return new NodeCommandResponse();
+                });
             },
             TimeProvider.System
         );

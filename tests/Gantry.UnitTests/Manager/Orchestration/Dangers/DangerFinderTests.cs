@@ -75,7 +75,10 @@ public sealed class DangerFinderTests
     [InlineData(true, 1, "db: {image: app}", "")]
     public void A_backup_counts_as_a_copy_if_it_has_data(bool isDump, int files, string after, string expected)
     {
-        var snapshot = new BackupSnapshot(isDump ? "dump" : "shop_data", "s", files, 1, 1) { IsDump = isDump };
+        var snapshot = new BackupSnapshot(isDump ? "shop_db.1.dump" : "shop_data", "s", files, 1, 1)
+        {
+            IsDump = isDump,
+        };
         _sample.Put(SampleState.CreateBackup() with { Snapshots = [snapshot] });
 
         Assert.Equal(expected, string.Join(' ', Find(Web, after, Danger.EmptyStart)));
@@ -233,6 +236,18 @@ public sealed class DangerFinderTests
     }
 
     [Fact]
+    public void The_copy_of_a_volume_for_one_node_is_a_danger_for_a_global_service()
+    {
+        var volume = $"slot-{_sample["two"]}";
+        AddVolumes(VolumeStandby.GetName(volume));
+
+        Assert.Equal(
+            [volume],
+            Find(Web, "db: {image: app, deploy: {mode: global}, volumes: ['slot:/d']}", Danger.EmptyStart)
+        );
+    }
+
+    [Fact]
     public void A_dump_is_no_danger_while_the_service_has_one_of_its_volumes()
     {
         _sample.Put(SampleState.CreateBackup() with { Snapshots = [new("dump", "s", 1, 1, 1) { IsDump = true }] });
@@ -258,6 +273,7 @@ public sealed class DangerFinderTests
     [InlineData(Postgres, WithPgData, "/", true)]
     [InlineData(Postgres, WithPgData, "/ /pg/", false)]
     [InlineData(Postgres, WithPgData, "/ /other/", true)]
+    [InlineData(WithPgData, WithPgData, "/", false)]
     [InlineData(Postgres, WithParentMount, "/", true)]
     [InlineData(Postgres, WithParentMount, "/ /18/docker/", false)]
     [InlineData(App, WithSubpath, "/ /other/", true)]
@@ -363,6 +379,91 @@ public sealed class DangerFinderTests
         var command = CreateCommand(spec with { Container = spec.Container with { Command = ["psql"] } });
 
         Assert.Empty(SecondWriterFinder.FindForCommand(DeclaredStack.Read(_sample.State, "shop"), command));
+    }
+
+    [Theory]
+    [InlineData("oneoff")]
+    [InlineData("job")]
+    public void A_command_has_one_danger_for_a_job_whichever_of_them_has_an_unfinished_run(string running)
+    {
+        var spec = Declare(CreateDatabase("job", "data", "mode: replicated-job")).Services[0];
+        var command = _sample.Put(_sample.EnsureService("oneoff") with { FileSpec = spec with { Name = "oneoff" } });
+        var job = _sample.Put(_sample.EnsureService("job") with { FileSpec = spec });
+        var id = running == "job" ? job.Id : command.Id;
+        _sample.Put(new JobRun(id, 1, "shop", running, 1, JobTrigger.Manual, JobRunState.Running, SampleObjects.Time));
+
+        Assert.Single(SecondWriterFinder.FindForCommand(DeclaredStack.Read(_sample.State, "shop"), command));
+    }
+
+    [Fact]
+    public void Two_databases_with_the_same_constraints_share_a_folder_although_no_node_meets_them_yet()
+    {
+        const string Deploy = "placement: {constraints: [node.hostname == none]}";
+        var both = $"{CreateDatabase("a", "/srv", Deploy)}, {CreateDatabase("b", "/srv", Deploy)}";
+
+        Assert.Equal(["/srv"], Find(Web, both, Danger.SecondWriter));
+    }
+
+    [Fact]
+    public void The_servers_of_different_databases_may_share_a_volume() =>
+        Assert.Empty(FindAll(Web, $"{Postgres}, b: {{image: mysql, volumes: ['data:/var/lib/mysql']}}"));
+
+    [Fact]
+    public void The_replicas_of_a_sidecar_are_no_second_writers()
+    {
+        var spec = Declare(CreateDatabase("db", "data", "replicas: 2")).Services[0];
+        var stack = DeclaredStack.Read(_sample.State, "shop");
+        var sidecar = spec with { Container = spec.Container with { VolumesFrom = "web" } };
+
+        Assert.Empty(
+            SecondWriterFinder.FindDangers(stack with { Services = [] }, stack.With(new("shop", [sidecar], [], [])))
+        );
+    }
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void A_single_task_of_an_unknown_image_may_write_to_the_volume_of_another_stack(
+        bool isTask,
+        bool isSuspected
+    )
+    {
+        AddVolumes("shop_data");
+        DeclareBank(App);
+        if (isTask)
+            _sample.Put(_sample.State.FindStack("bank")! with { Origin = StackOrigin.Task });
+
+        Assert.Equal(isSuspected, Find(Web, App, Danger.SecondWriter).Count > 0);
+    }
+
+    /// <param name="service">The one that is asked about; null for all.</param>
+    [Theory]
+    [InlineData("data", 2, null, true)]
+    [InlineData("data", 2, "db", true)]
+    [InlineData("data", 2, "web", false)]
+    [InlineData("data", 1, null, false)]
+    [InlineData("nfs", 2, null, false)]
+    [InlineData("/srv", 2, null, false)]
+    public void Replicas_get_a_warning_only_for_a_local_volume(string source, int replicas, string? service, bool warns)
+    {
+        Declare($"db: {{image: app, deploy: {{replicas: {replicas}}}, volumes: ['{source}:/d']}}");
+
+        Assert.Equal(
+            warns,
+            SecondWriterFinder.DescribeReplicas(DeclaredStack.Read(_sample.State, "shop"), service).Any()
+        );
+    }
+
+    [Theory]
+    [InlineData("data", true)]
+    [InlineData("/srv", false)]
+    public void A_writer_in_another_stack_gets_a_warning_only_for_a_local_volume(string source, bool warns)
+    {
+        var service = $"db: {{image: app, volumes: ['{source}:/d']}}";
+        DeclareBank(service);
+        Declare(service);
+
+        Assert.Equal(warns, SecondWriterFinder.DescribeOtherStacks(DeclaredStack.Read(_sample.State, "shop")).Any());
     }
 
     private static Service CreateCommand(ServiceSpec spec) =>
