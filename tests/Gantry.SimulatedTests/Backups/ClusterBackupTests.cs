@@ -4,6 +4,7 @@ using Gantry.Cli.Output;
 using Gantry.Manager.Features.Backups;
 using Gantry.Model.Backups;
 using Gantry.SimulatedTests.Simulation;
+using Gantry.Testing.Engine;
 
 namespace Gantry.SimulatedTests.Backups;
 
@@ -51,7 +52,7 @@ public sealed class ClusterBackupTests
     {
         await using var cluster = await TestCluster.StartAsync();
         await using var bucket = hasBucket ? await SimulatedBucket.StartAsync(cluster) : null;
-        cluster["one"].Engine.AddLocalImage("mine");
+        cluster["one"].Engine.AddLocalImage("mine", new SimulatedImage());
         await cluster.DeployAsync("shop", "services: {web: {image: mine, pull_policy: never}}");
 
         await BackUpLaterAsync(cluster);
