@@ -144,7 +144,8 @@ internal static class NetworkRows
             "ports[].protocol",
             "web",
             "ports: ['@IP:7053:5353/udp', {target: 9, published: 7054, host_ip: @IP, protocol: sctp}]",
-            "! nft list ruleset 2>/dev/null | grep -o 'daddr @IP [a-z]* dport 705[34] .* dnat' | awk '{print $3, $5}' | sort -u",
+            "! nft list ruleset 2>/dev/null | awk '/daddr @IP [a-z]* dport 705[34] goto/ {port[$NF] = $4 FS $6} /^.chain/ {chain = $2} "
+                + "/dnat/ {dnat[chain] = 1} END {for (chain in port) if (dnat[chain]) print port[chain]}' | sort -u",
             "sctp 7054\nudp 7053"
         ),
         new(
