@@ -125,6 +125,21 @@ public sealed class SidecarTests
     }
 
     [Fact]
+    public async Task A_blue_green_release_switches_as_soon_as_the_sidecar_has_taken_its_port_along()
+    {
+        const string BlueGreen = "x-gantry: {release: {strategy: blue-green} }";
+        await using var cluster = await StartAsync(Compose("old", BlueGreen, WithData));
+
+        await cluster.DeployAsync("shop", Compose("new", BlueGreen, WithData), "--detach");
+        await cluster.AdvanceUntilAsync(() =>
+            cluster.RunningContainers("shop_app") is [var app] && app.GetVariable("VERSION") == "new"
+        );
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        Assert.Single(ListApps(cluster, Assert.Single(cluster["one"].GetBackends(8080))!));
+    }
+
+    [Fact]
     public async Task A_sidecar_with_data_follows_the_traffic_of_a_blue_green_release()
     {
         const string BlueGreen = "x-gantry: {release: {strategy: blue-green, keep_old: 1h} }";

@@ -132,12 +132,17 @@ internal static class RolloutProgressLimit
         IReadOnlyList<SlotTasks> slots
     )
     {
-        // Without any old task in service, a new one that is ready is better than none.
-        var isOnlyNewServing =
-            !slots.Any(slot => slot.Tasks.Any(t => t.IsInService && t.Revision != service.Revision))
-            && slots.Any(slot => slot.FindCurrent(service.Revision) is { IsInService: true });
-        if (isOnlyNewServing || slots.All(slot => IsReplaced(context, service, slot)))
+        if (IsOnlyNewServing(service, slots) || slots.All(slot => IsReplaced(context, service, slot)))
             Put(context, service, rollout with { StepReachedAt = context.Now });
+    }
+
+    // Without any old task that serves, a new one that is ready is better than none.
+    private static bool IsOnlyNewServing(Service service, IReadOnlyList<SlotTasks> slots)
+    {
+        var inService = slots.SelectMany(slot => slot.Tasks).Where(task => task.IsInService).ToList();
+        var listening = inService.FindAll(task => !task.Observed.IsPortClosed);
+        var serving = listening.Count > 0 ? listening : inService;
+        return serving.Count > 0 && serving.TrueForAll(task => task.Revision == service.Revision);
     }
 
     private static bool IsReplaced(ReconcileContext context, Service service, SlotTasks slot) =>
