@@ -40,9 +40,12 @@ public sealed class LocalRestartTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_container_that_can_write_to_a_host_folder_is_not_restarted()
+    public async Task A_container_that_can_write_to_a_shared_host_folder_is_not_restarted()
     {
-        var task = CreateTask(3, new RestartPolicy(MaxAttempts: 1), isReadOnly: false);
+        var task = CreateTask(3, new RestartPolicy(MaxAttempts: 1), isReadOnly: false) with
+        {
+            RestartRules = new RestartRules { HasSharedFolders = true },
+        };
         await RunAndExitAsync(task);
 
         var status = await WaitWithoutManagerAsync(task, s =>
