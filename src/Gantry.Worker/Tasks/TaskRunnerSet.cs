@@ -9,7 +9,7 @@ namespace Gantry.Worker.Tasks;
 internal sealed class TaskRunnerSet : IOwnNameSource
 {
     private volatile IReadOnlyList<TaskRunner> _current = [];
-    private volatile ILookup<string, TaskRunner> _onlyReplicas = IndexOnlyReplicas([]);
+    private volatile Lazy<ILookup<string, TaskRunner>> _onlyReplicas = new(IndexOnlyReplicas([]));
 
     public IReadOnlyList<TaskRunner> Current => _current;
 
@@ -21,18 +21,19 @@ internal sealed class TaskRunnerSet : IOwnNameSource
     public void Replace(IEnumerable<TaskRunner> runners)
     {
         _current = [.. runners];
-        _onlyReplicas = IndexOnlyReplicas(_current);
+        _onlyReplicas = new(() => IndexOnlyReplicas(_current));
     }
 
     public OwnName? FindOwnName(string name, IPAddress client)
     {
-        if (!_onlyReplicas.Contains(name) || IPAddress.IsLoopback(client))
+        var named = _onlyReplicas.Value[name];
+        if (!named.Any() || IPAddress.IsLoopback(client))
             return null;
 
         // Read before the addresses, because a start ends only after they are known.
-        var starting = _onlyReplicas[name].FirstOrDefault(runner => runner.IsStarting);
+        var starting = named.FirstOrDefault(runner => runner.IsStarting);
         var source = client.ToString();
-        if (_onlyReplicas[name].FirstOrDefault(runner => Contains(runner.Container?.Addresses, source)) is { } own)
+        if (named.FirstOrDefault(runner => Contains(runner.Container?.Addresses, source)) is { } own)
             return new OwnName(own.Wanted.Stack, own.Wanted.Service, own.ListOwnAddresses());
         if (starting is null || _current.Any(runner => Contains(runner.CurrentAddresses, source)))
             return null;
