@@ -3,7 +3,14 @@ namespace Gantry.Model.Api;
 /// <summary>What cannot leave a node by itself when the node is drained.</summary>
 /// <param name="Volumes">Volumes whose data is on the node, and that services need.</param>
 /// <param name="Tasks">Other tasks that no node can take, one sentence each.</param>
-public sealed record DrainPlan(IReadOnlyList<DrainPlanVolume> Volumes, IReadOnlyList<string> Tasks);
+public sealed record DrainPlan(IReadOnlyList<DrainPlanVolume> Volumes, IReadOnlyList<string> Tasks)
+{
+    /// <summary>
+    /// What else would stop a service, so that the drain must be forced: a host folder, or a replacement that would wait.
+    /// Sentences for display; null if there is nothing.
+    /// </summary>
+    public string? OtherObstacle { get; init; }
+}
 
 /// <summary>A volume that ties services to the node being drained.</summary>
 /// <param name="Services">Full names of the services that stop if it stays.</param>

@@ -54,7 +54,8 @@ public sealed class DependentServiceTests
 
         Assert.Contains("waiting for db to be healthy", refused.Error, StringComparison.Ordinal);
         Assert.Equal(cluster["two"], Assert.Single(cluster.RunningContainers("shop_proxy")).Node);
-        await cluster.RunAsync("node drain two --force");
+        var forced = await cluster.RunAsync("node drain two --force");
+        Assert.Contains("waiting for db to be healthy", forced.Error, StringComparison.Ordinal);
     }
 
     [Theory]

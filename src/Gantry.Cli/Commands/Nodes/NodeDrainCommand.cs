@@ -81,6 +81,8 @@ internal static class NodeDrainCommand
         var plan = await GetPlanAsync(context, node, ct);
         foreach (var task in plan.Tasks)
             context.Printer.WriteWarning(task);
+        if (isForced && plan.OtherObstacle is { } obstacle)
+            context.Printer.WriteWarning($"The drain stops a service. {obstacle}");
         var staying = plan.Volumes.Where(v => !movesVolumes || v.Target is null).ToList();
         if (isForced)
             staying.ForEach(v =>

@@ -110,15 +110,11 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
             && node is { Availability: not NodeAvailability.Drain, State: not NodeState.Down };
         if (!stopsTasks)
             return null;
-        if (HostFolderRules.FindPinned(state, node.Id).FirstOrDefault() is ({ } service, { } folder))
-            return $"Draining {node.Name} would stop a service. {HostFolderMessages.DescribePin(state, service, folder)} "
-                + $"To stop it, run 'gantry node drain {node.Name} --force'.";
+        if (DrainPlanBuilder.FindOtherObstacle(state, node, now) is { } obstacle)
+            return $"Draining {node.Name} would stop a service. {obstacle} To stop it, run 'gantry node drain {node.Name} --force'.";
         if (DrainPlanBuilder.FindVolumes(state, node, now) is { Count: > 0 } volumes)
             return $"Draining {node.Name} would stop services that cannot run elsewhere without their data. {string.Join(' ', volumes.Select(v => v.Describe()))} "
                 + $"Move the volumes with 'gantry node drain {node.Name} --move-volumes', or stop these services with 'gantry node drain {node.Name} --force'.";
-        if (DrainOutcome.Simulate(state, node, isForced: false, now).DescribeWaitingReplacement() is { } waiting)
-            return $"Node {node.Name} has a task that cannot be replaced now. {waiting} "
-                + $"Repair that service first, or stop the task with 'gantry node drain {node.Name} --force'.";
         return null;
     }
 

@@ -23,7 +23,19 @@ internal static class DrainPlanBuilder
                 tasks.Add($"No other node can run {service} ({task.Reason}).");
         }
 
-        return new DrainPlan(volumes, tasks);
+        return new DrainPlan(volumes, tasks) { OtherObstacle = FindOtherObstacle(state, node, now) };
+    }
+
+    /// <inheritdoc cref="DrainPlan.OtherObstacle"/>
+    public static string? FindOtherObstacle(Snapshot state, Node node, DateTimeOffset now)
+    {
+        if (HostFolderRules.FindPinned(state, node.Id).FirstOrDefault() is ({ } service, { } folder))
+            return HostFolderMessages.DescribePin(state, service, folder);
+
+        // Replacements would wait for the services of those volumes, which can be moved.
+        if (FindVolumes(state, node, now).Count > 0)
+            return null;
+        return DrainOutcome.Simulate(state, node, isForced: false, now).DescribeWaitingReplacement();
     }
 
     /// <summary>Returns the volumes on the node without which services cannot run elsewhere.</summary>
