@@ -96,7 +96,7 @@ public sealed record AssignedTask(
     /// <summary>The main port of its service, for <see cref="ObservedTaskStatus.IsPortClosed"/>; null without one.</summary>
     public int? RoutePort { get; init; }
 
-    /// <summary>The ports of its service's routes, for <see cref="ObservedTaskStatus.Ports"/>; null without routes.</summary>
+    /// <summary>The ports of its routes and sidecars, for <see cref="ObservedTaskStatus.Ports"/>; null without any.</summary>
     public IReadOnlyList<int>? RoutePorts { get; init; }
 
     /// <summary>How many running tasks use its network. One of them may be what listens on <see cref="RoutePort"/>.</summary>

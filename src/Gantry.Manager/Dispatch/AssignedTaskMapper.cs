@@ -36,7 +36,7 @@ internal static class AssignedTaskMapper
             AwaitsStartApproval = AwaitsStartApproval(state, task, service),
             StartTimeout = FindStartTimeout(task, service),
             RoutePort = service is null ? null : state.FindMainPort(service),
-            RoutePorts = FindRoutePorts(service),
+            RoutePorts = service is null ? null : FindWatchedPorts(state, service),
             NetworkSidecars = CountNetworkSidecars(state, service, task),
             IsOnlyReplica = IsOnlyReplica(service),
             KeepsAnonymousVolumes = task.Run is null,
@@ -137,10 +137,10 @@ internal static class AssignedTaskMapper
         };
     }
 
-    private static List<int>? FindRoutePorts(Service? service)
+    private static List<int>? FindWatchedPorts(Snapshot state, Service service)
     {
-        var routes = service?.GetRoutesInUse() ?? [];
-        var ports = routes.Where(route => route.NeedsTasks()).Select(route => route.Port).Distinct().ToList();
+        var routed = service.GetRoutesInUse().Where(route => route.NeedsTasks()).Select(route => route.Port);
+        var ports = routed.Union(state.ListSidecarPorts(service)).ToList();
         return ports.Count > 0 ? ports : null;
     }
 

@@ -68,8 +68,14 @@ internal static class DeclaredServiceQueries
         {
             if (service.FileSpec.FindMainPort() is { } main)
                 return main;
-            var published = service.FileSpec.Ports.FirstOrDefault(port => port.Protocol == "tcp");
-            return published is not null && state.GetNetworkSidecars(service).Any() ? published.Target : null;
+            return state.ListSidecarPorts(service) is [var first, ..] ? first : null;
+        }
+
+        /// <summary>Returns the published TCP ports of a service with sidecars, which open them at different times.</summary>
+        public List<int> ListSidecarPorts(Service service)
+        {
+            var published = service.FileSpec.Ports.Where(port => port.Protocol == "tcp").Select(port => port.Target);
+            return published.Any() && state.GetNetworkSidecars(service).Any() ? [.. published.Distinct()] : [];
         }
 
         /// <summary>Returns the full names of the matching services that exist or are about to, in order.</summary>

@@ -34,6 +34,35 @@ public sealed class SidecarTests
     }
 
     [Theory]
+    [InlineData("")]
+    [InlineData("x-gantry: {release: {strategy: blue-green} }")]
+    public async Task A_second_port_is_served_by_the_old_task_until_the_new_one_listens_there(string vpn)
+    {
+        await using var cluster = await StartAsync(WithSecondPort(Compose("old", vpn)));
+        var old = Assert.Single(cluster.RunningContainers("shop_vpn"));
+        OpenOnlyFirstPort(cluster);
+
+        await cluster.DeployAsync("shop", WithSecondPort(Compose("new", vpn)), "--detach");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+        Assert.Equal(old.Id, Assert.Single(cluster["one"].GetBackends(8081))?.Id);
+
+        cluster["one"].Kernel.Ports.Clear();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        Assert.Equal("new", Assert.Single(cluster["one"].GetBackends(8081))?.GetVariable("VERSION"));
+    }
+
+    [Fact]
+    public async Task A_second_port_that_stays_closed_does_not_fail_the_update()
+    {
+        await using var cluster = await StartAsync(WithSecondPort(Compose("old")));
+        OpenOnlyFirstPort(cluster);
+
+        await cluster.DeployAsync("shop", WithSecondPort(Compose("new")), "--timeout 2m");
+
+        Assert.All(cluster.RunningContainers(), container => Assert.Equal("new", container.GetVariable("VERSION")));
+    }
+
+    [Theory]
     [InlineData(WithData)]
     [InlineData("deploy: {update_config: {order: stop-first} }")]
     public async Task A_sidecar_that_must_not_run_twice_moves_to_the_new_task_at_once(string app)
@@ -202,6 +231,13 @@ public sealed class SidecarTests
         await cluster.DeployAsync("shop", compose);
         return cluster;
     }
+
+    private static string WithSecondPort(string compose) =>
+        compose.Replace("'8080:80'", "'8080:80', '8081:81'", StringComparison.Ordinal);
+
+    private static void OpenOnlyFirstPort(TestCluster cluster) =>
+        cluster.StartedOrEnded += container =>
+            container.Node.Kernel.Ports[container.Details.State.Pid] = new() { Listening = [80] };
 
     private static void FollowApps(TestCluster cluster)
     {

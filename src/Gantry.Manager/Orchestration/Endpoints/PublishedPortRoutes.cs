@@ -157,10 +157,17 @@ internal sealed record PublishedPortRoutes
         var reachable = endpoints.FindAll(e =>
             e.IsReachableFrom(node) && (port.OnlyRevision ?? e.Revision) == e.Revision
         );
-        if (port.Port.Target != state.FindMainPort(port.Service))
-            return reachable;
-        var listening = reachable.FindAll(endpoint => !endpoint.IsPortClosed);
+        var listening = reachable.FindAll(endpoint => !IsClosed(state, port, endpoint));
         return listening.Count > 0 ? listening : reachable;
+    }
+
+    private static bool IsClosed(Snapshot state, ServicePort port, ServiceEndpoint endpoint)
+    {
+        var target = port.Port.Target;
+        if (target == state.FindMainPort(port.Service))
+            return endpoint.IsPortClosed;
+        return endpoint.Ports?.IsListening(GetTargetPort(state, port, endpoint)) == false
+            && state.ListSidecarPorts(port.Service).Contains(target);
     }
 
     private static int GetTargetPort(Snapshot state, ServicePort route, ServiceEndpoint endpoint)

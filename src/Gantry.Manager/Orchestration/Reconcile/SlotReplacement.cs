@@ -20,6 +20,9 @@ internal sealed record SlotReplacement(Snapshot State, Service Service, bool Can
     /// <summary>After a replacement on another node has failed, no other is tried for this time.</summary>
     public static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(1);
 
+    /// <summary>How long a task in service may take to open the ports of its sidecars.</summary>
+    private static readonly TimeSpan SidecarPortTimeout = TimeSpan.FromSeconds(30);
+
     /// <summary>Whether a task does not listen on its main port, although one that it replaces does or did.</summary>
     /// <remarks>A port that is wrong for the old and the new version holds nothing up.</remarks>
     public static bool AwaitsPort(Snapshot state, ServiceTask next)
@@ -32,10 +35,18 @@ internal sealed record SlotReplacement(Snapshot State, Service Service, bool Can
             && port == state.FindMainPort(service)
         )
             return true;
-        return state
-            .GetTasks(next.ServiceId)
-            .Where(other => other.Revision != next.Revision || (next.Slot > 0 && other.Slot == next.Slot))
-            .Any(other => other.IsInService && !other.Observed.IsPortClosed);
+        return ListReplaced(state, next).Any(other => !other.Observed.IsPortClosed);
+    }
+
+    /// <summary>Returns until when a task is awaited, because it has not opened a sidecar's port that a replaced one serves.</summary>
+    /// <remarks>Unlike the main port, such a port may be one that opens only on demand. So it fails nothing.</remarks>
+    public static DateTimeOffset GetSidecarPortDeadline(Snapshot state, Service service, ServiceTask next)
+    {
+        var closed = state.ListSidecarPorts(service).Except(next.Observed.Ports?.Listening ?? []);
+        var served = ListReplaced(state, next).SelectMany(other => other.Observed.Ports?.Listening ?? []);
+        if (next.InServiceSince is not { } since || !closed.Any(served.Contains))
+            return DateTimeOffset.MinValue;
+        return since + SidecarPortTimeout;
     }
 
     /// <summary>
@@ -90,11 +101,21 @@ internal sealed record SlotReplacement(Snapshot State, Service Service, bool Can
         if (stableAt > Now)
             return new ReplacementStep.Wait(ReplacementObstacle.Stability, stableAt);
 
+        var portDeadline = GetSidecarPortDeadline(State, Service, next);
+        if (portDeadline > Now)
+            return new ReplacementStep.Wait(ReplacementObstacle.Port, portDeadline);
+
         var publishedAt = GetPublicationTime(Service, next);
         if (publishedAt > Now)
             return new ReplacementStep.Wait(ReplacementObstacle.Publication, publishedAt);
         return new ReplacementStep.StopOld();
     }
+
+    private static IEnumerable<ServiceTask> ListReplaced(Snapshot state, ServiceTask next) =>
+        state
+            .GetTasks(next.ServiceId)
+            .Where(other => other.IsInService)
+            .Where(other => other.Revision != next.Revision || (next.Slot > 0 && other.Slot == next.Slot));
 
     // The slot also has the tasks of a release that was rolled back, and of an earlier move.
     private bool IsFailedReplacement(ServiceTask task, ServiceTask old) =>

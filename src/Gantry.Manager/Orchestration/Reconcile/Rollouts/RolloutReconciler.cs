@@ -438,10 +438,19 @@ internal static class RolloutReconciler
         return context.HasPassed(task.ServiceId, task.Stack, due);
     }
 
-    /// <summary>Whether a task does not listen yet on the port of a new route, or on its main port.</summary>
-    public static bool AwaitsPort(ReconcileContext context, ServiceTask task) =>
-        NewRouteCheck.Holds(context, task)
-        || (task.Observed.IsPortClosed && SlotReplacement.AwaitsPort(context.Tx.State, task));
+    /// <summary>Whether a task does not listen yet on the port of a new route, on its main port, or on that of a sidecar.</summary>
+    public static bool AwaitsPort(ReconcileContext context, ServiceTask task)
+    {
+        if (NewRouteCheck.Holds(context, task))
+            return true;
+        if (task.Observed.IsPortClosed)
+            return SlotReplacement.AwaitsPort(context.Tx.State, task);
+        if (task.Observed.Ports is null || context.Tx.Base.Find(task.ServiceId) is not { } service)
+            return false;
+
+        var deadline = SlotReplacement.GetSidecarPortDeadline(context.Tx.Base, service, task);
+        return !context.HasPassed(service.Id, service.Stack, deadline);
+    }
 
     public static bool IsStable(ReconcileContext context, ServiceTask task, TimeSpan after)
     {
