@@ -1,6 +1,5 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Planning;
-using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
