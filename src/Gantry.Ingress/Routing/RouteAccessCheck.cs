@@ -66,9 +66,18 @@ internal sealed class RouteAccessCheck(IngressRoute rule, HtpasswdFile? password
             );
         if (rule.Maintenance is { } text)
             return new DirectResponse(StatusCodes.Status503ServiceUnavailable, text, "Retry-After", "60");
-        return IsTooLarge(http)
-            ? new DirectResponse(StatusCodes.Status413PayloadTooLarge, FormatBodyLimitMessage(rule))
-            : null;
+        if (!IsTooLarge(http))
+            return null;
+
+        // The server closes the connection instead of reading the body, so the client must not send another request on it.
+        var tooLarge = new DirectResponse(StatusCodes.Status413PayloadTooLarge, FormatBodyLimitMessage(rule));
+        return HttpProtocol.IsHttp11(http.Request.Protocol)
+            ? tooLarge with
+            {
+                HeaderName = "Connection",
+                HeaderValue = "close",
+            }
+            : tooLarge;
     }
 
     public static string FormatBodyLimitMessage(IngressRoute rule) =>

@@ -94,6 +94,17 @@ public sealed class RouteOptionTests : IAsyncLifetime
         Assert.Equal((status, status == 401), (answer.Status, answer.Headers.ContainsKey("WWW-Authenticate")));
     }
 
+    [Fact]
+    public async Task A_client_whose_body_is_too_large_is_told_that_its_connection_ends()
+    {
+        Use(_route with { MaxBodyBytes = 3 }, First);
+        using var body = new StringContent("hello");
+
+        using var response = await _http.PostAsync(_ingress, body, Ct);
+
+        Assert.Equal((413, true), ((int)response.StatusCode, response.Headers.ConnectionClose));
+    }
+
     [Theory]
     [InlineData("https://new.test", false, 307, "https://new.test/a?b=c")]
     [InlineData("https://new.test/start", true, 308, "https://new.test/start")]
