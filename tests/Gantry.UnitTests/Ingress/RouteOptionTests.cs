@@ -61,6 +61,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
     [InlineData("127.0.0.0/8", null, 200)]
     [InlineData("10.0.0.0/8", null, 403)]
     [InlineData(null, "127.0.0.1/32", 403)]
+    [InlineData(null, "10.0.0.0/8", 200)]
     [InlineData("127.0.0.0/8", "127.0.0.1/32", 403)]
     public async Task Only_allowed_addresses_that_are_not_denied_pass(string? allow, string? deny, int status)
     {
@@ -92,6 +93,45 @@ public sealed class RouteOptionTests : IAsyncLifetime
         );
 
         Assert.Equal((status, status == 401), (answer.Status, answer.Headers.ContainsKey("WWW-Authenticate")));
+    }
+
+    [Theory]
+    [InlineData("allow", 403)]
+    [InlineData("deny", 403)]
+    [InlineData("a secret that has not arrived", 401)]
+    [InlineData("users", 401)]
+    [InlineData("rate limit", 429)]
+    [InlineData("body limit", 413)]
+    [InlineData("maintenance", 503)]
+    public async Task A_restriction_applies_as_soon_as_it_is_added_to_a_route(string restriction, int status)
+    {
+        Use(_route, First);
+        Assert.Equal(200, await PostAsync());
+
+        Use(
+            restriction switch
+            {
+                "allow" => _route with { Allow = ["10.0.0.0/8"] },
+                "deny" => _route with { Deny = ["127.0.0.0/8"] },
+                "a secret that has not arrived" => _route with { BasicAuth = "users" },
+                "users" => _route with { BasicAuthUsers = ["ann:{SHA}kGByAB793z4R5tK1eC9Hd/4Dhzk="] },
+                "rate limit" => _route with { RateLimit = new RateLimit(1, TimeSpan.FromHours(1)) },
+                "body limit" => _route with { MaxBodyBytes = 3 },
+                _ => _route with { Maintenance = "Back at noon." },
+            },
+            First
+        );
+
+        // This one uses up the rate limit.
+        await PostAsync();
+        Assert.Equal(status, await PostAsync());
+
+        async Task<int> PostAsync()
+        {
+            using var body = new StringContent("hello");
+            using var response = await _http.PostAsync(_ingress, body, Ct);
+            return (int)response.StatusCode;
+        }
     }
 
     [Fact]
