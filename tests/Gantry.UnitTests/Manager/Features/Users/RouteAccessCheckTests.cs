@@ -2,6 +2,7 @@ using System.Net;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Users;
+using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Users;
 using Gantry.UnitTests.Manager.Transport;
@@ -83,5 +84,72 @@ public sealed class RouteAccessCheckTests : IAsyncLifetime
         await Assert
             .ThrowsAnyAsync<IOException>(() => events.CopyToAsync(Stream.Null, Ct))
             .WaitAsync(TimeSpan.FromSeconds(30), Ct);
+    }
+
+    [Fact]
+    public async Task The_stream_of_a_stack_role_outlasts_the_revocation_of_another_user()
+    {
+        using var kept = await WatchAsync("ada");
+        using var revoked = await WatchAsync("bob");
+
+        // The second stream ends at a check of its access, which the first has passed by then.
+        (await _rig.SendAsync(HttpMethod.Delete, "/v1/users/bob")).EnsureSuccessStatusCode().Dispose();
+        await Assert
+            .ThrowsAnyAsync<IOException>(() => revoked.ReadToEndAsync(Ct))
+            .WaitAsync(TimeSpan.FromSeconds(30), Ct);
+        (await _rig.DeployAsync("shop", "services: {web: {image: a}}")).EnsureSuccessStatusCode().Dispose();
+
+        string? line;
+        do line = await kept.ReadLineAsync(Ct);
+        while (line?.Contains(EventType.StackDeployed, StringComparison.Ordinal) is false);
+        Assert.NotNull(line);
+
+        async Task<StreamReader> WatchAsync(string user)
+        {
+            var token = await UserTests.CreateTokenAsync(_rig, user, "viewer:shop");
+            var response = await _rig.SendAsync(
+                HttpMethod.Get,
+                "/v1/events?watch=true",
+                null,
+                ("Authorization", token)
+            );
+            return new StreamReader(await response.EnsureSuccessStatusCode().Content.ReadAsStreamAsync(Ct));
+        }
+    }
+
+    [Theory]
+    [InlineData("GET", "/v1/nodes", HttpStatusCode.OK)]
+    [InlineData("DELETE", "/v1/users/ada", HttpStatusCode.BadRequest)]
+    public async Task A_change_that_would_ignore_If_None_Match_is_refused_but_a_read_is_not(
+        string method,
+        string path,
+        HttpStatusCode expected
+    )
+    {
+        await UserTests.CreateTokenAsync(_rig, "ada", "viewer");
+
+        using var response = await _rig.SendAsync(new HttpMethod(method), path, null, ("If-None-Match", "*"));
+
+        Assert.Equal(expected, response.StatusCode);
+        Assert.NotNull(_rig.Store.Current.FindUser("ada"));
+    }
+
+    [Fact]
+    public async Task The_registry_accepts_the_query_parameters_that_a_Docker_client_adds()
+    {
+        using var response = await _rig.SendAsync(HttpMethod.Get, "/v2/?ns=docker.io");
+
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+    }
+
+    [Fact]
+    public async Task A_stranger_is_asked_to_create_the_first_user_only_while_there_is_none()
+    {
+        using var before = await _rig.SendAsync(HttpMethod.Get, "/v1/me", null, ("Authorization", "Bearer wrong"));
+        await UserTests.CreateTokenAsync(_rig, "ada", "admin");
+        using var after = await _rig.SendAsync(HttpMethod.Get, "/v1/me", null, ("Authorization", "Bearer wrong"));
+
+        Assert.True(before.Headers.Contains(LoginRequest.FirstUserHeader));
+        Assert.False(after.Headers.Contains(LoginRequest.FirstUserHeader));
     }
 }
