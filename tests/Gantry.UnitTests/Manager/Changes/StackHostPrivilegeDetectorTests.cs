@@ -6,8 +6,10 @@ using Gantry.Manager.Dispatch;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Model.Tasks;
 using Gantry.Model.Users;
 using Gantry.Model.Volumes;
 using Gantry.UnitTests.Manager.Features.Users;
@@ -764,6 +766,128 @@ public sealed class StackHostPrivilegeDetectorTests
             isRemoved,
             StackHostPrivilegeDetector.InspectImage(sample.State, "image", "registry.example/b").Any()
         );
+    }
+
+    [Theory]
+    [InlineData("shop_n", NodeState.Ready, true)]
+    [InlineData("shop_n", NodeState.Down, false)]
+    [InlineData("other", NodeState.Ready, false)]
+    public void Only_the_named_network_of_a_node_that_is_not_down_counts(string name, NodeState state, bool needsRule)
+    {
+        var sample = new SampleState();
+        var shop = sample.Declare(Web("networks: [n]") + "\nnetworks: {n: {}}");
+        sample.ChangeNode("one", node =>
+            node with
+            {
+                State = state,
+                MadeNetworks = [new(name) { Driver = "macvlan" }],
+            }
+        );
+
+        Assert.Equal(needsRule, StackHostPrivilegeDetector.Detect(sample.State, shop).Any());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_external_network_or_volume_needs_no_rule_if_Gantry_has_made_it_plain(bool isForeign)
+    {
+        var sample = new SampleState();
+        sample.Put(SampleObjects.Network("n", "bank") with { Spec = new("n") { External = isForeign } });
+        sample.Put(SampleObjects.Volume("v", "bank") with { Spec = new("v", External: isForeign) });
+        var shop = sample.Declare(
+            Web("networks: [n], volumes: ['v:/v']")
+                + "\nnetworks: {n: {external: true}}\nvolumes: {v: {external: true}}"
+        );
+
+        Assert.Equal(
+            isForeign ? ["external.networks=n", "external.volumes=v"] : [],
+            StackHostPrivilegeDetector.Detect(sample.State, shop).Select(privilege => privilege.Rule)
+        );
+    }
+
+    /// <summary>The service <c>agent</c> shares the processes and the volume of <c>db</c>.</summary>
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void A_privileged_neighbour_counts_until_it_is_removed(bool isRemoved, bool needsRule)
+    {
+        var sample = new SampleState();
+        var db = sample.EnsureService("db");
+        var agent = sample
+            .Declare(
+                "services: {db: {image: a}, agent: {image: a, privileged: true, pid: 'service:db', volumes: ['v:/v']}}\nvolumes: {v: {}}"
+            )
+            .Services.Single(service => service.Name == "agent");
+        sample.Put(new SampleObjects(seed: 2).Service("agent") with { FileSpec = agent, IsRemoved = isRemoved });
+
+        Assert.Equal(needsRule, StackHostPrivilegeDetector.Detect(sample.State, db).Any());
+        Assert.Equal(needsRule, StackHostPrivilegeDetector.InspectVolumeUsers(sample.State, "shop_v").Any());
+    }
+
+    [Theory]
+    [InlineData(DesiredTaskState.Running, TaskState.Running, true)]
+    [InlineData(DesiredTaskState.Shutdown, TaskState.Shutdown, false)]
+    public void The_privileges_of_an_earlier_revision_count_while_it_has_a_task(
+        DesiredTaskState desired,
+        TaskState state,
+        bool needsRule
+    )
+    {
+        var sample = new SampleState();
+        var db = sample.EnsureService("db");
+        sample.Put(SampleObjects.Revision(db.Id, 2) with { Container = db.Container with { Privileged = true } });
+        sample.Put(sample.AddTask("db.1", "one", state) with { Revision = 2, Desired = desired });
+
+        Assert.Equal(
+            needsRule,
+            StackHostPrivilegeDetector.InspectVolumeUsers(sample.State, SampleState.VolumeName).Any()
+        );
+    }
+
+    [Fact]
+    public void Nodes_need_not_find_plain_what_a_rule_has_allowed()
+    {
+        var sample = new SampleState();
+        sample.ChangeNode("one", node => node with { ForeignVolumes = ["shop_foreign"] });
+        var shop = sample.Declare(
+            """
+            services: {web: {image: a, networks: [plain, lan], volumes: ['plain:/a', 'remote:/b', 'foreign:/c']}}
+            networks: {plain: {}, lan: {driver_opts: {com.docker.network.bridge.name: lan}}}
+            volumes: {plain: {}, remote: {driver: plugin}, foreign: {}}
+            """
+        );
+
+        var stack = StackHostPrivilegeDetector.WithPlain(
+            sample.State,
+            SampleObjects.Stack("shop"),
+            shop,
+            AccessLevel.Write
+        );
+
+        Assert.Equal(["shop_plain"], stack.PlainVolumes);
+        Assert.Equal(["shop_plain"], stack.PlainNetworks);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_shell_as_root_needs_a_rule_only_if_the_cluster_forbids_root(bool forbidsRoot)
+    {
+        var sample = new SampleState();
+        sample.Put(sample.State.Settings with { RunAsNonRoot = forbidsRoot });
+
+        Assert.Equal(forbidsRoot, StackHostPrivilegeDetector.InspectUser(sample.State, "user", "root").Any());
+    }
+
+    [Fact]
+    public void Another_security_option_does_not_hide_no_new_privileges()
+    {
+        var sample = new SampleState();
+        sample.Put(sample.State.Settings with { RunAsNonRoot = true });
+        var shop = sample.Declare(Web("user: '1000', security_opt: [no-new-privileges, 'apparmor=web']"));
+
+        Assert.DoesNotContain(StackHostPrivilegeDetector.Detect(sample.State, shop), p => p.Rule == "user=root");
     }
 
     private static string Web(string line) => $"services: {{web: {{image: a, {line}}}}}";
