@@ -1,7 +1,10 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Stacks;
+using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
+using Gantry.Model.Volumes;
 using Gantry.UnitTests.Manager.State;
 
 namespace Gantry.UnitTests.Manager.Features.Stacks;
@@ -80,6 +83,85 @@ public sealed class StackOwnershipTests
     }
 
     [Theory]
+    [InlineData("networks: [n]", "networks: {n: {name: lan}}")]
+    [InlineData("ports: ['8080:80']", "")]
+    public void A_stack_that_has_no_tasks_yet_is_named_only_to_a_caller_who_may_see_it(string keys, string rest)
+    {
+        var compose = $"services: {{web: {{image: a, {keys}}}}}\n{rest}";
+        var claims = StackResourceClaimCollector.Collect(_sample.Declare(compose, "bank"));
+        _sample.Put(SampleObjects.Stack("bank") with { Claims = claims });
+        var shop = _sample.Declare(compose);
+
+        Assert.Contains("bank", Assert.Single(Validate(shop)), StringComparison.Ordinal);
+        Assert.DoesNotContain("bank", Assert.Single(Validate(shop, hidesOwners: true)), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("web", true)]
+    [InlineData("other", false)]
+    public void A_service_cannot_take_the_full_name_of_one_in_another_stack(string name, bool isRefused)
+    {
+        _sample.Declare($"services: {{{name}: {{image: a}}}}", "shop_a");
+
+        Assert.Equal(isRefused, Validate(Shop with { Services = [new("a_web", new("web"))] }).Count > 0);
+    }
+
+    /// <summary>A node has made a plain local volume.</summary>
+    [Theory]
+    [InlineData("data", "local", null, false)]
+    [InlineData("data", "remote", null, true)]
+    [InlineData("logs", "remote", null, false)]
+    [InlineData("data", "remote", "local", true)]
+    [InlineData("data", "remote", "remote", false)]
+    public void A_volume_cannot_become_another_kind_of_storage_unless_it_is_deployed_so_already(
+        string made,
+        string driver,
+        string? deployedDriver,
+        bool isRefused
+    )
+    {
+        _sample.ChangeNode("one", node => node with { MadeVolumes = [new(made)] });
+        if (deployedDriver is not null)
+            _sample.Put(new Volume("shop", new("data") { Driver = deployedDriver }, []));
+
+        Assert.Equal(isRefused, Validate(Shop with { Volumes = [new("data") { Driver = driver }] }).Count > 0);
+    }
+
+    [Theory]
+    [InlineData("4000:80", true)]
+    [InlineData("3999:80", false)]
+    [InlineData("4001:80", false)]
+    [InlineData("4000:80/udp", false)]
+    public void A_service_cannot_publish_a_port_on_which_Gantry_listens(string port, bool isRefused)
+    {
+        var shop = _sample.Declare($"services: {{web: {{image: a, ports: ['{port}']}}}}");
+        var checks = new StackAdmissionChecks([new(4000, "tcp", HostIp: null, "the control API")]);
+
+        Assert.Equal(isRefused, checks.Validate(_sample.State, shop, hidesOwners: false).Count > 0);
+    }
+
+    [Theory]
+    [InlineData("bank", "fd00:1::/64", false, true)]
+    [InlineData("bank", "fd00:2::/64", false, false)]
+    [InlineData("bank", "fd00:1::/64", true, false)]
+    [InlineData("shop", "fd00:1::/64", false, false)]
+    public void A_subnet_is_taken_once_another_stack_has_declared_it(
+        string owner,
+        string subnet,
+        bool isRemoved,
+        bool isRefused
+    )
+    {
+        _sample.Put(SampleObjects.Stack(owner) with { IsRemoved = isRemoved });
+        _sample.Put(SampleObjects.StackRevision(owner, 1) with { Networks = [new("old") { Ipv6Subnet = subnet }] });
+
+        Assert.Equal(
+            isRefused,
+            Validate(Shop with { Networks = [new("six") { Ipv6Subnet = "fd00:1::/64" }] }).Count > 0
+        );
+    }
+
+    [Theory]
     [InlineData("shop", false)]
     [InlineData("bank", true)]
     [InlineData(null, true)]
@@ -92,6 +174,24 @@ public sealed class StackOwnershipTests
         var problems = SecretVersionSelector.Validate(_sample.State, Shop, [new(SecretKind.Secret, "key", [], "new")]);
 
         Assert.Equal(isRefused, problems.Any());
+    }
+
+    /// <summary>A node has the subnet in use for the existing network, and the file gives it to <c>lan</c>.</summary>
+    [Theory]
+    [InlineData("shop", "lan", false)]
+    [InlineData("shop", "dropped", false)]
+    [InlineData("shop", "kept", true)]
+    [InlineData("bank", "other", true)]
+    public void A_subnet_in_use_is_free_only_for_its_network_or_the_successor(string owner, string name, bool isRefused)
+    {
+        const string Subnet = "172.30.0.0/24";
+        var subnets = new Dictionary<NodeId, string> { [_sample["one"]] = Subnet };
+        _sample.Put(SampleObjects.Network(name, owner) with { Subnets = subnets });
+
+        Assert.Equal(
+            isRefused,
+            Validate(Shop with { Networks = [new("lan") { Subnet = Subnet }, new("kept")] }).Count > 0
+        );
     }
 
     private IReadOnlyList<string> Validate(StackSpec stack, bool hidesOwners = false) =>
