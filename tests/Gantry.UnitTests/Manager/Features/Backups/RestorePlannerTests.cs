@@ -1,7 +1,11 @@
+using Gantry.Manager.Changes;
+using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Backups.Restores;
+using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
 using Gantry.UnitTests.Manager.State;
@@ -37,15 +41,25 @@ public sealed class RestorePlannerTests : IAsyncLifetime
             );
             s.Put(db with { FileSpec = db.FileSpec with { Placement = pinned.Services[0].Placement } });
         },
-        ["an earlier lineage"] = s =>
-            s.Put(
-                Backup with
-                {
-                    Id = "a",
-                    CreatedAt = Backup.CreatedAt.AddHours(-1),
-                    Lineages = SnapshotTag.ParseLineages($"{Name}:z"),
-                }
-            ),
+        ["an earlier lineage"] = s => s.Put(CreateOtherLineage(hours: -1)),
+        ["a later lineage"] = s => s.Put(CreateOtherLineage(hours: 1)),
+        ["an earlier log"] = s => s.Put(CreateOtherLineage(hours: -1) with { Snapshots = [Log] }),
+        ["reset"] = s =>
+        {
+            var volume = s.AddVolume("one confirmed 1", "one current 1");
+            s.Put(volume with { Homes = [volume.Homes[0] with { Lineage = "z" }] });
+        },
+        ["running"] = s => s.AddTask("db.1", "one"),
+        ["an earlier dump"] = s => AddDump(s, hours: -1),
+        ["a later dump"] = s => AddDump(s, hours: 1),
+        ["updated"] = s => s.Put(s.EnsureService("db") with { Revision = 2 }),
+        ["unsaved log"] = s =>
+        {
+            s.Put(SampleObjects.Stack("shop"));
+            s.Put(SampleObjects.Volume(Log.Volume).AddHome(s["one"], VolumeHomeState.Confirmed, []));
+        },
+        ["a service of the moment"] = s =>
+            s.Put(Backup with { Id = "c", Service = "shop_logs", Snapshots = [Log], IsOfStackMoment = true }),
         ["no worker"] = s => s.ChangeNode("one", node => node with { HasNoWorker = true }),
         ["per node"] = s => s.Put(Backup with { IsPerNode = true }),
         ["with a log"] = s => s.Put(Backup with { Snapshots = [.. Backup.Snapshots, Log] }),
@@ -95,6 +109,7 @@ public sealed class RestorePlannerTests : IAsyncLifetime
     [InlineData("", "three", "three")]
     [InlineData("moved", null, "two")]
     [InlineData("two homes", null, "one")]
+    [InlineData("home, running", "two", "two")]
     [InlineData("home, pinned, down", "two", "two")]
     public void The_data_goes_to_the_named_node_or_its_home(string facts, string? node, string expected) =>
         Assert.Equal(expected, Plan(facts, new("b", Node: node)).Volumes[0].Node);
@@ -120,6 +135,7 @@ public sealed class RestorePlannerTests : IAsyncLifetime
     [InlineData("home", "b", Name, null, null, "exists already")]
     [InlineData("removed", "b", null, null, null, "being removed")]
     [InlineData("with a log, log removed", "b", null, null, null, "being removed")]
+    [InlineData("home, running, another service", "shop", null, null, null, "Stop its stack first")]
     [InlineData("home, pinned", "b", null, null, "two", "on another node")]
     public void A_restore_that_could_replace_the_wrong_data_is_refused(
         string facts,
@@ -144,6 +160,10 @@ public sealed class RestorePlannerTests : IAsyncLifetime
     [InlineData("of a moment, a later service", "shop", "saved separately")]
     [InlineData("another service", "shop", "saved separately")]
     [InlineData("an earlier lineage", "b", "earlier backups of another lineage")]
+    [InlineData("reset", "b", "another lineage than the current data")]
+    [InlineData("a later dump", "b", "has a newer dump")]
+    [InlineData("updated", "b", "now at revision 2")]
+    [InlineData("unsaved log", "shop", "shop_log has no backup")]
     [InlineData("home, down", "b", OldHomeWarning.Text)]
     public void A_restore_warns_of_what_may_be_wrong_with_its_data(string facts, string target, string expected) =>
         Assert.Contains(Plan(facts, new(target)).Warnings, warning =>
@@ -153,19 +173,83 @@ public sealed class RestorePlannerTests : IAsyncLifetime
     [Theory]
     [InlineData("with a dump", Name)]
     [InlineData("another node's", "b")]
+    [InlineData("home, running", "b")]
+    [InlineData("a later lineage", "b")]
+    [InlineData("an earlier log", "b")]
+    [InlineData("an earlier dump", "b")]
+    [InlineData("of a moment, a service of the moment", "shop")]
     [InlineData("other volumes", "shop")]
     [InlineData("an updated neighbour", "b")]
     public void A_restore_does_not_warn_of_other_data(string facts, string target) =>
         Assert.Empty(Plan(facts, new(target)).Warnings);
 
-    private RestorePlan Plan(string facts, RestoreBackupRequest request)
+    [Fact]
+    public void The_restore_of_one_file_warns_that_it_may_stop_tasks() =>
+        Assert.Contains(
+            "are stopped while it is replaced",
+            Assert.Single(Plan("home", new("b", Path: "a")).Warnings),
+            StringComparison.Ordinal
+        );
+
+    [Theory]
+    [InlineData(NodeOperationType.MaintainRepository, false)]
+    [InlineData(NodeOperationType.BackUpVolumes, true)]
+    public void A_restore_postpones_the_maintenance_of_its_repository_but_no_backup(NodeOperationType type, bool goesOn)
+    {
+        var change = CreateState("").BeginChange();
+        var plan =
+            type == NodeOperationType.BackUpVolumes
+                ? Backup.GetPlanId()
+                : BackupPlanId.ForMaintenance(Backup.Repository);
+        new NodeOperationBatch(change).Add(type, plan.ToSubject(), node: null, TimeSpan.FromHours(1), operation =>
+            operation with
+            {
+                RepositoryStack = "shop",
+            }
+        );
+
+        Plan(change, new("b"));
+
+        Assert.Equal(goesOn, change.Tx.State.FindRepositoryUsers("shop").Any(operation => operation.Type == type));
+    }
+
+    private static VolumeBackup CreateOtherLineage(int hours) =>
+        Backup with
+        {
+            Id = "a",
+            CreatedAt = Backup.CreatedAt.AddHours(hours),
+            Lineages = SnapshotTag.ParseLineages($"{Name}:z"),
+        };
+
+    private static void AddDump(SampleState sample, int hours)
+    {
+        sample.EnsureService("db");
+        sample.Put(
+            Backup with
+            {
+                Id = "d",
+                CreatedAt = Backup.CreatedAt.AddHours(hours),
+                Snapshots = [Log with { IsDump = true }],
+            }
+        );
+    }
+
+    private static SampleState CreateState(string facts)
     {
         var sample = new SampleState();
         sample.Put(new BackupRepository(Backup.Repository, "shop", "location", []));
         sample.Put(Backup);
         foreach (var fact in facts.Split(", ", StringSplitOptions.RemoveEmptyEntries))
             Facts[fact](sample);
+        return sample;
+    }
+
+    private RestorePlan Plan(string facts, RestoreBackupRequest request) =>
+        Plan(CreateState(facts).BeginChange(), request);
+
+    private RestorePlan Plan(ChangeContext change, RestoreBackupRequest request)
+    {
         var planner = _rig.App.Services.GetRequiredService<RestorePlanner>();
-        return planner.Enqueue(sample.BeginChange(), request with { At = Backup.CreatedAt.AddDays(1) });
+        return planner.Enqueue(change, request with { At = Backup.CreatedAt.AddDays(1) });
     }
 }

@@ -152,6 +152,19 @@ public sealed class RestoreTransitionsTests : IAsyncLifetime
         Assert.Equal(isManager ? [OtherNode] : [], _tx.State.Settings.Restore!.FormerManagers ?? []);
     }
 
+    [Theory]
+    [InlineData(NodeState.Ready, 1)]
+    [InlineData(NodeState.Suspected, 1)]
+    [InlineData(NodeState.Down, 0)]
+    public void A_forced_confirmation_gives_up_a_silent_node_unless_it_is_down_already(NodeState state, int events)
+    {
+        _tx.Put(Node with { State = state });
+
+        Confirm(isForced: true);
+
+        Assert.Equal((NodeState.Down, events), (Node.State, _tx.Events.Count(e => e.Type == EventType.NodeDown)));
+    }
+
     [Fact]
     public void A_second_confirmation_changes_nothing()
     {
