@@ -5,6 +5,7 @@ using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
+using Gantry.Model.Jobs;
 using Gantry.UnitTests.Manager.State;
 using Gantry.UnitTests.Manager.Transport;
 using Gantry.Wire;
@@ -42,6 +43,7 @@ public sealed class RemoveVolumeOperationTests : IAsyncLifetime
     [InlineData("one listed, two stale", "db", "two", false)]
     [InlineData("one confirmed 1, move one two copying", "web", "one", true)]
     [InlineData("remote, two stale", "db", "two", true)]
+    [InlineData("remote, two stale", "web", "two", false)]
     [InlineData("remote, two stale", "removed db", "two", false)]
     public async Task A_copy_that_a_service_or_a_move_may_need_is_not_removed(
         string record,
@@ -57,6 +59,25 @@ public sealed class RemoveVolumeOperationTests : IAsyncLifetime
 
         Assert.Equal(isRefused ? typeof(ApiProblemException) : null, error?.GetType());
         Assert.Equal(isRefused ? 0 : 1, _sent.Count);
+    }
+
+    [Theory]
+    [InlineData(JobRunState.Running, true)]
+    [InlineData(JobRunState.Succeeded, false)]
+    public async Task A_one_off_command_holds_its_volume_until_it_has_finished(JobRunState state, bool isRefused)
+    {
+        _sample.AddVolume("remote, one listed");
+        var run = JobRunQueries.CreateNextRun(
+            _sample.State,
+            _sample.EnsureService("oneoff"),
+            default,
+            SampleObjects.Time
+        );
+        await _store.UpdateAsync(tx => tx.Put(run with { State = state }), Ct);
+
+        var error = await Record.ExceptionAsync(() => RemoveAsync("one", ByOperator));
+
+        Assert.Equal(isRefused ? typeof(ApiProblemException) : null, error?.GetType());
     }
 
     [Theory]
