@@ -31,6 +31,7 @@ public sealed class FolderSyncTests : IDisposable
     [InlineData("rm hard && echo other >hard && ln large again && mv sub moved")]
     [InlineData("echo changed >new && mv new hard && ln -sf elsewhere soft && rm pipe")]
     [InlineData("truncate -s 200000 large && truncate -s 900000 large && echo end >>large")]
+    [InlineData("truncate -s 200000 large")]
     [InlineData("fallocate -p -o 4096 -l 300000 large && echo start | dd of=sparse conv=notrunc status=none")]
     [InlineData("touch -r large time && echo same size | dd of=large conv=notrunc status=none && touch -r time large")]
     [InlineData(
@@ -40,6 +41,23 @@ public sealed class FolderSyncTests : IDisposable
     public void The_copy_equals_the_volume_whatever_changes_before_the_final_pass(string change)
     {
         _source.Run(SampleFolder.Everything);
+        Copy(isFinal: false);
+
+        _source.Run(change);
+        Copy(isFinal: true);
+
+        Assert.Equal(_source.Describe(), _target.Describe());
+    }
+
+    // Renaming a folder changes no time of its files, but may change which name of a file comes first.
+    [Theory]
+    [InlineData("mv b c")]
+    [InlineData("mv x y")]
+    [InlineData("mv b z")]
+    [InlineData("mv x a")]
+    public void Hard_links_stay_one_file_if_the_folder_of_one_is_renamed(string change)
+    {
+        _source.Run("mkdir b x && echo one >b/file && ln b/file x/file");
         Copy(isFinal: false);
 
         _source.Run(change);
@@ -74,6 +92,47 @@ public sealed class FolderSyncTests : IDisposable
         Copy(isFinal: true);
 
         Assert.Equal(_source.Describe(), _target.Describe());
+    }
+
+    [Fact]
+    public void A_file_that_had_just_changed_when_it_was_sent_is_not_listed_as_settled()
+    {
+        _source.Run("mkdir sub && echo one >sub/file && ln -s sub soft");
+        var sender = new FolderSyncSender(_sourceRoot, new ManualTime(DateTimeOffset.UnixEpoch));
+
+        sender.SendPass(new BinaryWriter(Stream.Null), isFinal: false, Ct);
+
+        Assert.Equal([("sub/file", false)], sender.ListFiles().Select(file => (file.Path, file.IsSettled)));
+    }
+
+    [Fact]
+    public void A_write_that_leaves_the_times_of_a_file_that_has_not_settled_is_copied()
+    {
+        _source.Run("head -c 8192 /dev/urandom >mapped");
+        var sender = new FolderSyncSender(_sourceRoot, new ManualTime(DateTimeOffset.UnixEpoch));
+        using var file = MemoryMappedFile.CreateFromFile(Path.Combine(_source.Path, "mapped"));
+        using var view = file.CreateViewAccessor();
+
+        // A final pass does not flush, so the page stays dirty and the second write changes no time.
+        foreach (var value in (long[])[1, 2])
+        {
+            view.Write(0, value);
+            Receive(Send(isFinal: true, sender));
+        }
+
+        Assert.Equal(_source.Describe(), _target.Describe());
+    }
+
+    [Fact]
+    public void An_omitted_file_gets_its_size_but_no_content()
+    {
+        _source.Run("head -c 4000000 /dev/urandom >table");
+
+        var pass = Send(isFinal: true, new FolderSyncSender(_sourceRoot, new LaterTime()) { Omits = _ => true });
+
+        Assert.InRange(pass.Length, 1, FolderSyncSender.BlockBytes);
+        Receive(pass);
+        Assert.Equal(4_000_000, new FileInfo(Path.Combine(_target.Path, "table")).Length);
     }
 
     [Fact]
@@ -120,10 +179,10 @@ public sealed class FolderSyncTests : IDisposable
         return length;
     }
 
-    private MemoryStream Send(bool isFinal)
+    private MemoryStream Send(bool isFinal, FolderSyncSender? sender = null)
     {
         var stream = new MemoryStream();
-        _sender.SendPass(new BinaryWriter(stream), isFinal, Ct);
+        (sender ?? _sender).SendPass(new BinaryWriter(stream), isFinal, Ct);
         stream.Position = 0;
         return stream;
     }
