@@ -121,6 +121,24 @@ public sealed class Ext4BackupTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_stale_copy_that_a_restore_would_keep_does_not_count_as_room()
+    {
+        await using var shop = await Shop.StartAsync("{}", volumesFolder: Disk);
+        await File.WriteAllBytesAsync(
+            shop.Home.GetVolumePath("shop_data", "ballast"),
+            RandomNumberGenerator.GetBytes(MostOfTheDisk),
+            TestContext.Current.CancellationToken
+        );
+        await shop.RunAsync("volume backup shop_data data.tar --pause");
+        await shop.RunAsync("volume move shop_data --to one");
+
+        var refusal = await shop.RunAsync("volume restore shop_data data.tar --node two --yes", ExitCode.Error);
+
+        Assert.Contains("there is room for only", refusal, StringComparison.Ordinal);
+        Assert.Equal(["first", "first"], Shop.Read(shop.Home));
+    }
+
+    [Fact]
     public async Task Idle_volumes_are_saved_without_a_pause_unless_they_change_meanwhile()
     {
         await using var shop = await Shop.StartAsync(

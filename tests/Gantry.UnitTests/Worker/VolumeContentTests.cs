@@ -3,6 +3,7 @@ using Gantry.Host.Files;
 using Gantry.Host.Streams;
 using Gantry.Model.Volumes;
 using Gantry.Testing.Engine;
+using Gantry.UnitTests.Manager.State;
 using Gantry.Wire;
 using Gantry.Worker.Docker;
 
@@ -72,6 +73,39 @@ public sealed class VolumeContentTests : IAsyncDisposable
         await Assert.ThrowsAsync<WorkerConnectionException>(() => restoring);
 
         Assert.Equal(["volume/", "volume/a"], await SavedAsync());
+    }
+
+    // The folder of a volume with driver options has its files only while a container mounts it.
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Only_a_volume_without_driver_options_is_read_and_written_in_its_folder(bool hasOptions)
+    {
+        using var folder = new TemporaryFolder();
+        _worker.Engine.VolumesFolder = folder.Path;
+        var options = new Dictionary<string, string> { ["type"] = "nfs", ["device"] = ":/data" };
+        var spec = hasOptions ? new VolumeSpec(Volume) { Options = options } : new VolumeSpec(Volume);
+        var volume = await _worker.Node.Volumes.CreateAsync(spec, mustBePlain: false, Ct);
+
+        Assert.Null(await RestoreAsync(await CreateSealedArchiveAsync("a")));
+
+        Assert.Equal(!hasOptions, File.Exists($"{volume.Mountpoint}/a"));
+        Assert.Equal(["volume/", "volume/a"], await SavedAsync());
+    }
+
+    [Fact]
+    public async Task A_restore_fails_instead_of_mixing_its_files_with_those_that_the_engine_could_not_delete()
+    {
+        Assert.Null(await RestoreAsync(await CreateSealedArchiveAsync("a")));
+        var writes = 0;
+        _worker.Engine.Gate.Fault = call =>
+            call.Operation == "copy files to container" && ++writes == 1
+                ? SimulatedErrorFactory.ServerError(call, "operation not permitted")
+                : null;
+
+        var problem = await RestoreAsync(await CreateSealedArchiveAsync("b"));
+
+        Assert.Contains("volume/a still exists", problem, StringComparison.Ordinal);
     }
 
     [Fact]
