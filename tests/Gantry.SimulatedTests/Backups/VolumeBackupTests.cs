@@ -57,7 +57,8 @@ public sealed class VolumeBackupTests
 
         await shop.BackUpAsync();
 
-        Assert.Equal(["one", "two"], (await shop.ListBackupsAsync()).Select(backup => backup.Node).Order());
+        var backups = await shop.ListBackupsAsync();
+        Assert.Equal([("one", true), ("two", true)], backups.Select(backup => (backup.Node, backup.IsPerNode)).Order());
     }
 
     [Fact]
