@@ -44,6 +44,7 @@ namespace Gantry.Wire;
 [JsonDerivedType(typeof(ReceiveVolumeCopy), "receiveVolumeCopy")]
 [JsonDerivedType(typeof(MeasureKeptCopy), "measureKeptCopy")]
 [JsonDerivedType(typeof(ExpireKeptCopy), "expireKeptCopy")]
+[JsonDerivedType(typeof(InstallKeptCopy), "installKeptCopy")]
 [JsonDerivedType(typeof(GetLineages), "getLineages")]
 [JsonDerivedType(typeof(AssignStandby), "assignStandby")]
 [JsonDerivedType(typeof(ReceiveStandby), "receiveStandby")]
@@ -241,6 +242,11 @@ public abstract record NodeCommand
     {
         public override TimeSpan GetTimeout() => DiskTimeout;
     }
+
+    /// <summary>
+    /// Like <see cref="RestoreVolumes"/>, with the files of a kept or standby copy on the node. That copy is gone afterwards.
+    /// </summary>
+    public sealed record InstallKeptCopy(VolumeSpec Spec, string Copy) : VolumeCommand<IReadOnlyList<string>>;
 
     /// <summary>Returns the <see cref="VolumeCopy.Lineage"/> of each volume. The node must have their current data.</summary>
     public sealed record GetLineages(IReadOnlyList<string> Names) : NodeCommand<IReadOnlyList<string>>;

@@ -106,6 +106,8 @@ internal sealed class ListPrinter<T>(
 
     private TextTable BuildTable(List<T> items, bool isWide)
     {
+        if (definition.SubRows is { } getSubRows)
+            items = [.. items.SelectMany(item => getSubRows(item).Prepend(item))];
         var columns = definition.Columns.Where(c => isWide || !c.IsWide).ToList();
         var table = new TextTable([.. columns.Select(c => c.Header)])
         {

@@ -27,6 +27,9 @@ internal sealed record TableDefinition<T>(
     /// <summary>Changes how an item is displayed; filters use the original.</summary>
     public Func<T, T>? Shown { get; init; }
 
+    /// <summary>Returns the rows that a table shows below an item. Other formats do not have them.</summary>
+    public Func<T, IEnumerable<T>>? SubRows { get; init; }
+
     /// <summary>Identifies items when watching, as on the server.</summary>
     public Func<T, string> Key { get; init; } = Id;
 }

@@ -43,13 +43,12 @@ public sealed record VolumeItem(
         init => field = value ?? [];
     } = [];
 
-    /// <summary>Its copies that no task uses; null if there are none.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public IReadOnlyList<KeptCopyItem>? KeptCopies { get; init; }
-
-    /// <summary>Whether the standby copy is of other data than the current, as just after a restore.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool IsStandbyOtherLineage { get; init; }
+    /// <summary>Its stale, kept and standby copies.</summary>
+    public IReadOnlyList<VolumeCopyItem> Copies
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Why tasks cannot use it, and what to do; null if they can.</summary>
     public string? Problem { get; init; }
@@ -65,12 +64,6 @@ public sealed record VolumeItem(
 
     /// <summary>Whether a service keeps files in it that no backup has.</summary>
     public bool LacksBackup { get; init; }
-
-    /// <summary>The node that has its standby copy; null if there is none.</summary>
-    public string? StandbyNode { get; init; }
-
-    /// <summary>The standby copy has everything that was written before this time.</summary>
-    public DateTimeOffset? StandbySyncedAt { get; init; }
 
     public IReadOnlyDictionary<string, string> Labels
     {

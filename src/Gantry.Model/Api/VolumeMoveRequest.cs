@@ -6,9 +6,10 @@ namespace Gantry.Model.Api;
 public sealed record VolumeMoveRequest(string To, string? From = null);
 
 /// <summary>Body of <c>POST /v1/volumes/{volume}/use</c>.</summary>
-/// <param name="Node">The node whose copy becomes the current one.</param>
+/// <param name="Node">The node whose copy becomes the current one. Optional if only one node has <paramref name="Copy"/>.</param>
 /// <param name="From">The node whose copy it replaces, if the volume has one on each node.</param>
-public sealed record VolumeUseRequest(string Node, string? From = null);
+/// <param name="Copy">The name of a kept or standby copy; null for the node's copy of the volume's own name.</param>
+public sealed record VolumeUseRequest(string? Node, string? From = null, string? Copy = null);
 
 /// <summary>Body of <c>POST /v1/volumes/{volume}/reset</c>.</summary>
 /// <param name="Node">The node whose copy is given up, if several are lost.</param>

@@ -25,6 +25,9 @@ public sealed record BackupStatus(string Name)
     /// <summary>The value of <see cref="Requests"/> after the last request that was for its whole stack.</summary>
     public int StackRequest { get; init; }
 
+    /// <summary>The time of the newest <see cref="Volumes.VolumeRestore"/> of its volumes when the last attempt began.</summary>
+    public DateTimeOffset? SeenRestoreAt { get; init; }
+
     /// <summary>When a user last downloaded a backup of the cluster.</summary>
     public DateTimeOffset? LastDownloadAt { get; init; }
 

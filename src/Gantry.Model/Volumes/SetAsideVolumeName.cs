@@ -14,6 +14,18 @@ public static partial class SetAsideVolumeName
     public static string? FindOriginal(string name) =>
         SuffixRegex().Match(name) is { Success: true } suffix ? name[..suffix.Index] : null;
 
+    /// <summary>Returns when the copy of this name was set aside, by the clock of its node.</summary>
+    public static DateTimeOffset? FindTime(string name) =>
+        DateTimeOffset.TryParseExact(
+            SuffixRegex().Match(name).Value,
+            "'.stale-'yyyyMMdd-HHmmss-fff",
+            CultureInfo.InvariantCulture,
+            DateTimeStyles.AssumeUniversal,
+            out var time
+        )
+            ? time
+            : null;
+
     [GeneratedRegex(@"\.stale-\d{8}-\d{6}-\d{3}\z")]
     private static partial Regex SuffixRegex();
 }

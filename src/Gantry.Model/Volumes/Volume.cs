@@ -39,6 +39,10 @@ public sealed record Volume(string? Stack, VolumeSpec Spec, IReadOnlyList<NodeId
     /// <summary>Null if it has none.</summary>
     public VolumeStandby? Standby { get; init; }
 
+    /// <summary>The last restore of its present data; null if there was none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public VolumeRestore? Restore { get; init; }
+
     /// <summary>Since when a user has had to decide about its data; null if nobody has to.</summary>
     public DateTimeOffset? InDoubtSince { get; init; }
 

@@ -29,6 +29,10 @@ public sealed record VolumeCopy(string Name, long Generation, VolumeCopyState St
     /// <summary>The copy was restored from a backup, and no task has used it since.</summary>
     public bool IsUnusedRestore { get; init; }
 
+    /// <summary>It is a kept copy with only the file or folder that a restore has replaced.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPartial { get; init; }
+
     /// <summary>For an <see cref="Services.AnonymousVolume"/>: the full name of its service. Otherwise null.</summary>
     public string? Service { get; init; }
 

@@ -1,8 +1,8 @@
-using System.Text;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Wire;
 using Gantry.Worker.Volumes;
+using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.ProjectFiles;
 
@@ -13,11 +13,6 @@ namespace Gantry.Worker.ProjectFiles;
 internal sealed class TreeMerge
 {
     private const int ExecuteBits = 0b001_001_001;
-    private const int MaxNameBytes = 255;
-
-    // SQLite and DuckDB.
-    private static readonly string[] JournalSuffixes = ["-wal", "-shm", "-journal", ".wal"];
-
     private readonly Dictionary<string, ProjectFile> _previous;
     private readonly Dictionary<string, ProjectFile> _next;
     private readonly VolumeFiles _volume;
@@ -239,13 +234,7 @@ internal sealed class TreeMerge
     }
 
     private List<string> FindJournals(string path) =>
-        [
-            .. JournalSuffixes
-                .Select(suffix => path + suffix)
-                .Where(journal =>
-                    Encoding.UTF8.GetByteCount(Path.GetFileName(journal)) <= MaxNameBytes && Find(journal) is not null
-                ),
-        ];
+        [.. DatabaseJournals.List(path).Where(journal => Find(journal) is not null)];
 
     private ProjectFile? Find(string path)
     {

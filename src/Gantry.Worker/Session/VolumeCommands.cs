@@ -40,6 +40,8 @@ internal sealed class VolumeCommands(TaskRunnerContext context, RepositoryConnec
         var kept = new KeptCopyInspector(volumes);
         table.Add<MeasureKeptCopy>((measure, call) => kept.MeasureAsync(measure, call.Aborted));
         table.Add<ExpireKeptCopy, bool>((expire, call) => kept.ExpireAsync(expire, call.Aborted));
+        var keptInstaller = new KeptCopyInstaller(volumes, new VolumeInstaller(volumes, archiver, time));
+        table.Add<InstallKeptCopy, IReadOnlyList<string>>((install, call) => keptInstaller.RunAsync(install, call.Aborted));
         table.AddStream<SendVolumes>(archiver.SendAsync);
         table.AddStream<ReceiveVolume>(
             (receive, stream, ct) =>

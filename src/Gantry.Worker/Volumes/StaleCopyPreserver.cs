@@ -49,14 +49,17 @@ internal sealed class StaleCopyPreserver(NodeVolumeProvisioner volumes, TimeProv
         CancellationToken ct
     )
     {
-        var spec = new VolumeSpec(SetAsideVolumeName.Create(volume, time.GetUtcNow())) { Stack = stack };
+        var now = time.GetUtcNow();
+        while (await volumes.FindAsync(SetAsideVolumeName.Create(volume, now), ct) is not null)
+            now = now.AddMilliseconds(1);
+        var spec = new VolumeSpec(SetAsideVolumeName.Create(volume, now)) { Stack = stack };
         var aside = await volumes.CreateAsync(spec, mustBePlain: false, ct);
         // Not stale, because a service may mount it under this name.
         volumes.Markers.Write(aside, _ => new VolumeCopy(aside.Name, 0, VolumeCopyState.Current) { Lineage = lineage });
         return aside;
     }
 
-    public static string Describe(string replaced, VolumeDetails aside) =>
-        $"The earlier copy of {replaced} on the target is kept as volume {aside.Name}. "
-        + $"Remove it with: gantry volume rm {aside.Name}";
+    public static string Describe(string volume, VolumeDetails aside) =>
+        $"The data that {volume} had on this node is kept as the copy {aside.Name}. "
+        + $"To return to it, run 'gantry volume use {volume} --copy {aside.Name}'. Remove it with: gantry volume rm {aside.Name}";
 }

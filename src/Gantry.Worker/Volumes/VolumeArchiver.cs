@@ -14,7 +14,7 @@ namespace Gantry.Worker.Volumes;
 /// all others the engine does it: it reads and writes files of containers that never started, with their volumes
 /// mounted. So a helper container is created; that works for every driver, and needs no program in the image.
 /// </remarks>
-/// <param name="folder">The folder in which archives are verified before they replace a volume's content.</param>
+/// <param name="folder">Where archives are extracted if the folders of the engine's volumes cannot be accessed.</param>
 internal sealed class VolumeArchiver(
     IEngine engine,
     NodeVolumeProvisioner volumes,
@@ -60,7 +60,7 @@ internal sealed class VolumeArchiver(
     }
 
     /// <summary>
-    /// Replaces the content of a volume, which is created if it is missing. A bad archive changes nothing.
+    /// Replaces the content of a volume, which is created if it is missing, and keeps the replaced data. A bad archive changes nothing.
     /// </summary>
     /// <param name="spec">How to create the volume, and whether the restored copy is the current one.</param>
     /// <param name="isForced">
@@ -75,51 +75,34 @@ internal sealed class VolumeArchiver(
         CancellationToken ct
     )
     {
-        var volume = spec.Name;
-        string? warning = null;
-        var problem = await volumes.Transfers.TryRunAsync(volume, async () =>
+        List<string?> notes = [];
+        var problem = await volumes.Transfers.TryRunAsync(spec.Name, async () =>
         {
-            await volumes.ThrowIfUsedAsync(volume, allowsTasks: isForced, ct);
-            await using var checkedFile = new FileStream(
-                Path.Combine(folder, $"restore-{volume}.tar"),
-                new FileStreamOptions
-                {
-                    Mode = FileMode.Create,
-                    Access = FileAccess.ReadWrite,
-                    UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-                    Options = FileOptions.Asynchronous,
-                }
-            );
-
-            // The open file stays readable, and is gone even if this process is killed.
-            File.Delete(checkedFile.Name);
-            await VolumeArchiveChecksum.VerifyAsync(new ChunkedStreamReader(stream), checkedFile, ct);
-            checkedFile.Position = 0;
-            var existing = await volumes.FindAsync(volume, ct);
-            var found = existing ?? await volumes.CreateAsync(spec, mustBePlain, ct);
-            if (mustBePlain)
-                volumes.RequirePlain(found);
-            if (existing is not null)
+            await volumes.ThrowIfUsedAsync(spec.Name, allowsTasks: isForced, ct);
+            var staging = new StagingVolume(engine, volumes, spec.Name);
+            try
             {
-                ThrowIfTooLarge(existing, spec, checkedFile.Length, ct);
-                warning = await new VolumeRestoreGuard(volumes, time).PrepareAsync(
-                    existing,
-                    spec,
-                    stopsTasks: isForced,
-                    ct
+                using var scratch = new ScratchFolder(
+                    VolumeFolder.Find(await staging.CreateAsync(ct))?.DataPath ?? folder
+                );
+                await UnpackAsync(new ChunkedStreamReader(stream), scratch, ct);
+                await volumes.ThrowIfUsedAsync(spec.Name, allowsTasks: isForced, ct);
+                await DiscardUnusedRestoreAsync(spec.Name, ct);
+                notes.AddRange(
+                    await new VolumeInstaller(volumes, this, time).InstallAsync(
+                        [spec],
+                        [scratch.DataPath],
+                        mustBePlain,
+                        ct
+                    )
                 );
             }
-
-            await WriteAsync(found, checkedFile, write => ReplaceAsync(found, spec, () => WriteIfRoomAsync(write)), ct);
-
-            // A volume that was just created is checked only here, so that it is left incomplete instead of empty.
-            Task WriteIfRoomAsync(Func<Task> write)
+            finally
             {
-                if (existing is null)
-                    ThrowIfTooLarge(found, spec, checkedFile.Length, ct);
-                return write();
+                notes.Add(await staging.TryRemoveAsync());
             }
         });
+        var warning = string.Join(' ', notes.OfType<string>()) is { Length: > 0 } text ? text : null;
         volumes.RequestReport();
         await stream.WriteMessageAsync(new VolumeOperationResult(problem) { Warning = warning }, ct);
     }
@@ -181,14 +164,13 @@ internal sealed class VolumeArchiver(
     }
 
     /// <summary>Replaces the content of a volume with a tar archive.</summary>
-    /// <param name="guard">Runs the step that changes the files, once nothing else can fail before it.</param>
-    public Task WriteAsync(VolumeDetails volume, Stream archive, Func<Func<Task>, Task> guard, CancellationToken ct) =>
+    public Task WriteAsync(VolumeDetails volume, Stream archive, CancellationToken ct) =>
         VolumeFolder.Find(volume) is { HasPlainData: true } local
-            ? guard(() => BlockingStream.RunAsync(archive, blocking => Extract(blocking, local, ct), ct))
+            ? BlockingStream.RunAsync(archive, blocking => Extract(blocking, local.DataPath, ct), ct)
             : WithHelperAsync(
                 volume.Name,
                 isReadOnly: false,
-                helper => guard(() => WriteByEngineAsync(helper, volume.Name, archive, ct)),
+                helper => WriteByEngineAsync(helper, volume.Name, archive, ct),
                 ct
             );
 
@@ -237,61 +219,42 @@ internal sealed class VolumeArchiver(
         }
     }
 
-    // The marker keeps tasks from starting on a part of the data, also if this process is killed.
-    private async Task ReplaceAsync(VolumeDetails volume, VolumeSpec spec, Func<Task> write)
+    // Otherwise each test of a backup on another node would leave a kept copy.
+    private async Task DiscardUnusedRestoreAsync(string name, CancellationToken ct)
     {
-        volumes.Markers.Write(volume, marker => new VolumeCopy(
-            volume.Name,
-            marker?.Generation ?? 0,
-            VolumeCopyState.Incomplete
-        ));
-        try
-        {
-            await write();
-        }
-        catch (Exception ex) when (ex is EngineException or IOException or InvalidDataException)
-        {
-            throw new InvalidDataException(
-                $"Volume {volume.Name} is now incomplete, because its files could not be written. Restore the backup again. {ex.Message}",
-                ex
-            );
-        }
-
-        volumes.Markers.Write(volume, marker => VolumeCopyRules.GetRestoredMarker(spec, marker));
-    }
-
-    // The present files are deleted first, so a restore that runs out of space would leave neither version.
-    private static void ThrowIfTooLarge(VolumeDetails volume, VolumeSpec spec, long bytes, CancellationToken ct)
-    {
-        if (VolumeFolder.Find(volume) is not { HasPlainData: true } local)
+        if (await volumes.FindAsync(name, ct) is not { } volume)
             return;
-        var room = new DriveInfo(local.ParentPath).AvailableFreeSpace;
-        if (room < bytes && Directory.Exists(local.DataPath) && !VolumeCopyRules.MustPreserve(spec, local.ReadMarker()))
-        {
-            using var root = local.OpenData();
-            FolderScanner.Scan(
-                root,
-                file =>
-                    room += file.Content is { } content
-                        ? FileExtent.FindAll(content, file.Entry.Bytes).Sum(extent => extent.Length)
-                        : 0,
-                ct
-            );
-        }
-
-        if (room < bytes)
-            throw new InvalidDataException(
-                $"The backup needs {bytes >> 20} MiB of disk space, but there is room for only {room >> 20} MiB. Free some, or use another node."
-            );
+        if (
+            VolumeFolder.Find(volume) is not { HasPlainData: true } local
+            || local.ReadMarker() is not { IsUnusedRestore: true }
+        )
+            return;
+        volumes.Markers.Write(volume, _ => new VolumeCopy(name, 0, VolumeCopyState.Incomplete));
+        using var root = local.OpenData();
+        new FolderWriter(root).Clear();
     }
 
-    private static void Extract(Stream archive, VolumeFolder folder, CancellationToken ct)
+    /// <summary>Verifies a backup, and then extracts it to <see cref="ScratchFolder.DataPath"/>.</summary>
+    private static async Task UnpackAsync(Stream backup, ScratchFolder scratch, CancellationToken ct)
     {
-        Directory.CreateDirectory(folder.DataPath);
-        using var root = folder.OpenData();
+        var disk = new DriveInfo(scratch.Path);
+        await using var file = File.Create(
+            Path.Combine(scratch.Path, "backup.tar"),
+            bufferSize: 4096,
+            FileOptions.DeleteOnClose
+        );
+        await VolumeArchiveChecksum.VerifyAsync(backup, new DiskReserveStream(file, disk, share: 1), ct);
+        DiskReserve.ThrowIfUsedUp(disk, file.Length);
+        file.Position = 0;
+        await BlockingStream.RunAsync(file, blocking => Extract(blocking, scratch.DataPath, ct), ct);
+    }
+
+    private static void Extract(Stream archive, string path, CancellationToken ct)
+    {
+        using var root = FolderHandle.Open(Directory.CreateDirectory(path).FullName);
         new FolderWriter(root).Clear();
         new FolderTarReader(archive).Extract(root, ct);
-        new ProjectVolume(folder).MarkRestored();
+        root.FlushFileSystem();
     }
 
     private async Task WriteByEngineAsync(string helper, string volume, Stream archive, CancellationToken ct)

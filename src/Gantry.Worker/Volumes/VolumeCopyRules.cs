@@ -35,18 +35,6 @@ internal static class VolumeCopyRules
             ? new VolumeCopy(assigned.Name, 0, VolumeCopyState.Stale) { IsUnusedRestore = true }
         : new VolumeCopy(assigned.Name, marker?.Generation ?? 0, VolumeCopyState.Current);
 
-    /// <summary>
-    /// Whether a restore must keep the copy that it replaces. The user has agreed to replace the current data, but may
-    /// not know what another copy holds.
-    /// </summary>
-    public static bool MustPreserve(VolumeSpec assigned, VolumeCopy? marker) =>
-        marker is not ({ State: VolumeCopyState.Incomplete } or { IsUnusedRestore: true })
-        && (
-            assigned.Home is { } home
-                ? !IsAccepted(home, marker)
-                : assigned.StaleUpTo is not null || marker?.State == VolumeCopyState.Stale
-        );
-
     /// <summary>Returns the status to report for an existing copy; null if it is unknown.</summary>
     public static VolumeCopy? Describe(VolumeSpec assigned, VolumeCopy? marker)
     {

@@ -3,42 +3,11 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Volumes;
 
-/// <summary>Keeps a restore from replacing files under a running container, and from deleting a stale copy.</summary>
+/// <summary>Keeps a restore from replacing files under a running container.</summary>
 internal sealed class VolumeRestoreGuard(NodeVolumeProvisioner volumes, TimeProvider time)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMinutes(10);
-
-    /// <summary>Returns when the files of the volume may be replaced.</summary>
-    /// <param name="stopsTasks">
-    /// Whether to request that tasks using the volume are stopped, instead of refusing the restore.
-    /// </param>
-    /// <returns>A message that says where a stale copy was put. Null if there was none.</returns>
-    /// <exception cref="InvalidDataException">The volume is in use, or its stale copy cannot be kept.</exception>
-    public async Task<string?> PrepareAsync(
-        VolumeDetails volume,
-        VolumeSpec spec,
-        bool stopsTasks,
-        CancellationToken ct
-    )
-    {
-        var folder = VolumeFolder.Find(volume);
-        var marker = folder?.ReadMarker();
-        var mustPreserve = VolumeCopyRules.MustPreserve(spec, marker);
-        if (stopsTasks && !mustPreserve)
-            await StopTasksAsync([volume], ct);
-        else
-            await volumes.ThrowIfUsedAsync(volume.Name, allowsTasks: false, ct);
-
-        if (!mustPreserve)
-            return null;
-        return folder is { HasPlainData: true }
-            ? await new StaleCopyPreserver(volumes, time).SetAsideAsync(volume, spec.Stack, ct)
-            : throw new InvalidDataException(
-                "It has a stale copy that Gantry cannot keep under another name. Save that copy with "
-                    + $"'gantry volume backup {volume.Name} FILE --node NODE', and remove it with 'gantry volume rm {volume.Name} --node NODE'."
-            );
-    }
 
     /// <summary>Marks the volumes as incomplete, so that the manager stops their tasks, and no new one starts.</summary>
     /// <returns>Takes the marks back.</returns>

@@ -48,7 +48,7 @@ public sealed class StandbyTests
         Assert.Equal(spare, Assert.Single(cluster.RunningContainers("shop_db")).Node);
         Assert.Equal(["lost", "lost"], Shop.Read(shop.Home));
         Assert.Equal(["shop_data", "shop_log"], Shop.ListVolumes(spare));
-        Assert.Equal("two", (await cluster.GetAsync<VolumeItem>("volume inspect shop_data")).StandbyNode);
+        Assert.Equal("two", await FindStandbyNodeAsync(cluster));
         Assert.Empty(await cluster.ListConditionsAsync());
     }
 
@@ -124,7 +124,7 @@ public sealed class StandbyTests
             TestContext.Current.CancellationToken
         );
         await cluster.AdvanceAsync(2 * Interval);
-        var target = cluster[(await cluster.GetAsync<VolumeItem>("volume inspect shop_data")).StandbyNode!];
+        var target = cluster[(await FindStandbyNodeAsync(cluster))!];
         shop.Write("last");
 
         await shop.RunAsync("node drain three --move-volumes");
@@ -226,7 +226,7 @@ public sealed class StandbyTests
         Assert.Equal(["first", "first"], ReadKept(shop));
         Assert.Contains("gantry volume failover shop_data", reset.Error, StringComparison.Ordinal);
         Assert.Contains("shop_data.stale-", await shop.RunAsync("events"), StringComparison.Ordinal);
-        Assert.NotNull((await shop.Cluster.GetAsync<VolumeItem>("volume inspect shop_data")).StandbyNode);
+        Assert.NotNull(await FindStandbyNodeAsync(shop.Cluster));
     }
 
     [Fact]
@@ -242,7 +242,7 @@ public sealed class StandbyTests
         await shop.Cluster.AdvanceAsync(3 * Interval);
 
         Assert.Equal(["first", "first"], ReadKept(shop));
-        Assert.Contains("gantry volume backup shop_data.standby", refusal, StringComparison.Ordinal);
+        Assert.Contains("gantry volume use shop_data --copy shop_data.standby", refusal, StringComparison.Ordinal);
         Assert.Contains("gantry volume failover shop_data", removal, StringComparison.Ordinal);
     }
 
@@ -339,4 +339,12 @@ public sealed class StandbyTests
                 File.ReadAllText(node.GetVolumePath(volume, "order"))
             ),
         ];
+
+    private static async Task<string?> FindStandbyNodeAsync(TestCluster cluster)
+    {
+        var volume = await cluster.GetAsync<VolumeItem>("volume inspect shop_data");
+        return volume
+            .Copies.FirstOrDefault(copy => copy is { Kind: Model.Volumes.DataCopyKind.Standby, At: not null })
+            ?.Node;
+    }
 }

@@ -146,7 +146,23 @@ public sealed class DangerTests
             exitCode: ExitCode.Error
         );
 
-        Assert.Contains($"gantry volume backup {copy} ", refusal.Error, StringComparison.Ordinal);
+        var volume = copy[..copy.LastIndexOf('.')];
+        var advice = $"volume use {volume} --copy {copy} --node one";
+        Assert.Contains(advice, refusal.Error, StringComparison.Ordinal);
+        await File.WriteAllTextAsync(
+            cluster["one"].GetVolumePath(copy, "row"),
+            "kept",
+            TestContext.Current.CancellationToken
+        );
+        await cluster.RunAsync($"{advice} --yes");
+        await cluster.RunAsync("deploy shop --yes");
+        Assert.Equal(
+            "kept",
+            await File.ReadAllTextAsync(
+                cluster["one"].GetVolumePath(volume, "row"),
+                TestContext.Current.CancellationToken
+            )
+        );
     }
 
     [Theory]

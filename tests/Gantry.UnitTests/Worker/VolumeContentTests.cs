@@ -98,8 +98,10 @@ public sealed class VolumeContentTests : IAsyncDisposable
     {
         Assert.Null(await RestoreAsync(await CreateSealedArchiveAsync("a")));
         var writes = 0;
+
+        // The first two clear and fill the kept copy.
         _worker.Engine.Gate.Fault = call =>
-            call.Operation == "copy files to container" && ++writes == 1
+            call.Operation == "copy files to container" && ++writes == 3
                 ? SimulatedErrorFactory.ServerError(call, "operation not permitted")
                 : null;
 

@@ -84,7 +84,7 @@ internal static class VolumeBackupCommands
         };
         var command = new Command(
             "restore",
-            "Replace the content of a volume with a tar file of 'gantry volume backup'. If the file is damaged, nothing is changed. For scheduled backups, see 'gantry backup restore'"
+            "Replace the content of a volume with a tar file of 'gantry volume backup'. The replaced data is kept. If the file is damaged, nothing is changed. For scheduled backups, see 'gantry backup restore'"
         );
         return command
             .With(volume, file, node, endpoint, force, use, shared.Common.Yes, shared.Common.Silent)

@@ -4,6 +4,7 @@ using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Provisioning;
+using Gantry.Model.Volumes;
 
 namespace Gantry.Cli.Commands.Volumes;
 
@@ -56,26 +57,34 @@ internal static class VolumeCommands
                 ["name"] = new(volume => [volume.Name]),
                 ["driver"] = new(volume => [volume.Driver]),
                 ["stack"] = new(volume => [volume.Stack ?? ""]),
-                ["node"] = new(volume => [.. volume.Nodes, .. volume.StaleNodes]),
+                ["node"] = new(volume => [.. volume.Nodes, .. volume.Copies.Select(copy => copy.Node)]),
             }
-        );
+        )
+        {
+            SubRows = volume => volume.Copies.Select(ToRow),
+        };
 
-    private static string FormatCopy(VolumeItem volume, string node)
+    // The row of a copy is an item with that one copy, and without a driver.
+    private static VolumeItem ToRow(VolumeCopyItem copy) =>
+        new($" \\_ {copy.Name}", Stack: null, Driver: "", External: false, [], [])
+        {
+            Copies = [copy],
+            Bytes = copy.Bytes,
+        };
+
+    private static string FormatCopy(VolumeCopyItem copy, DateTimeOffset now)
     {
-        var notes = volume.KeptCopies?.FirstOrDefault(copy => copy.Node == node)?.Describe();
-        var kind =
-            volume.StaleNodes.Contains(node) ? "stale"
-            : notes is null ? null
-            : "kept";
-        return kind is null ? node : $"{node} ({string.Join(", ", (notes ?? []).Prepend(kind))})";
+        List<string> notes = [copy.Kind.ToString().ToLowerInvariant()];
+        if (copy is { Kind: DataCopyKind.Standby, At: { } syncedAt })
+            notes.Add($"{AgeFormatter.FormatShort(now - syncedAt)} old");
+        return $"{copy.Node} ({string.Join(", ", notes.Concat(copy.Describe()))})";
     }
 
     private static string FormatNodes(VolumeItem volume, DateTimeOffset now)
     {
-        var nodes = string.Join(", ", volume.Nodes.Union(volume.StaleNodes).Select(node => FormatCopy(volume, node)));
-        if (volume.StandbySyncedAt is { } syncedAt)
-            nodes +=
-                $", {volume.StandbyNode} (standby, {AgeFormatter.FormatShort(now - syncedAt)} old{(volume.IsStandbyOtherLineage ? ", other lineage" : "")})";
+        if (volume is { Driver: "", Copies: [var copy] })
+            return FormatCopy(copy, now);
+        var nodes = string.Join(", ", volume.Nodes);
         return volume.SharedOn is { } server ? $"{server} (shared)"
             : volume.Move is { Message: null } move ? $"{nodes}; moving to {move.To}"
             : volume.Problem is not null ? $"{nodes}; unusable, see inspect".TrimStart(';', ' ')

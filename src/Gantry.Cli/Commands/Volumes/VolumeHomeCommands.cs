@@ -11,6 +11,9 @@ namespace Gantry.Cli.Commands.Volumes;
 /// <summary><c>gantry volume use</c> and <c>gantry volume reset</c></summary>
 internal static class VolumeHomeCommands
 {
+    // The node of a kept copy waits until the tasks of the volume have stopped.
+    private static readonly TimeSpan ChangeTimeout = TimeSpan.FromMinutes(11);
+
     public static Command CreateUse(SharedArguments shared)
     {
         var volume = shared.CreateVolumeArgument();
@@ -19,33 +22,41 @@ internal static class VolumeHomeCommands
             "--from",
             "Node whose copy it replaces, if the volume has separate data on several nodes"
         );
+        var copy = TextOption.Create(
+            "--copy",
+            "Name of a kept or standby copy, as 'gantry volume ls' shows it",
+            "NAME"
+        );
         var command = new Command(
             "use",
-            "Make the copy of a volume on one node the current one, without copying any data. Its services restart on that node"
+            "Make another copy of a volume the current one. Its services restart on the node of that copy, and their present data is kept"
         );
         return command
-            .With(volume, node, from, shared.Common.Yes, shared.Common.DryRun)
+            .With(volume, node, copy, from, shared.Common.Yes, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var name = context.Get(volume);
-                var request = new VolumeUseRequest(
-                    context.Get(node)
-                        ?? throw CliException.CreateUsageError("Specify the node whose copy to use with --node."),
-                    context.Get(from)
-                );
-                var copies = (await context.Api.CallAsync(VolumeApi.List, ct))
+                var request = new VolumeUseRequest(context.Get(node), context.Get(from), context.Get(copy));
+                if (request is { Node: null, Copy: null })
+                    throw CliException.CreateUsageError("Specify the copy to use with --node or --copy.");
+
+                var chosen = (await context.Api.CallAsync(VolumeApi.List, ct))
                     .Items.Where(item => item.Name == name)
-                    .SelectMany(item => item.KeptCopies ?? []);
-                if (copies.Any(copy => copy.Node == request.Node && copy.IsOtherLineage))
-                    context.Printer.WriteWarning(
-                        $"The copy on {request.Node} is of another lineage than the current data."
+                    .SelectMany(item => item.Copies)
+                    .FirstOrDefault(other =>
+                        other.Name == (request.Copy ?? name) && other.Node == (request.Node ?? other.Node)
                     );
+                var target = request.Node ?? chosen?.Node;
+                var label =
+                    $"the copy {(request.Copy is null ? "" : $"{request.Copy} ")}{(target is null ? "" : $"on {target}")}".TrimEnd();
+                if (chosen is { IsOtherLineage: true })
+                    context.Printer.WriteWarning($"The copy on {target} is of another lineage than the current data.");
                 return await ChangeAsync(
                     context,
                     VolumeApi.Use.Bind(name, request),
-                    $"Use the copy of volume {name} on {request.Node}? Services will not see changes that only other copies have.",
-                    $"Volume {name} {(context.IsDryRun ? "would use" : "now uses")} the copy on {request.Node}.",
-                    new VolumeServiceMonitor(context, name, request.Node),
+                    $"Use {label} for volume {name}? Services will not see changes that only other copies have.",
+                    $"Volume {name} {(context.IsDryRun ? "would use" : "now uses")} {label}.",
+                    new VolumeServiceMonitor(context, name, target ?? ""),
                     ct
                 );
             });
@@ -118,9 +129,11 @@ internal static class VolumeHomeCommands
     )
     {
         // Run a dry run first, so that errors appear before the confirmation prompt.
-        if (await context.Api.CallAsync(change.AsDryRun(), ct) is { StandbyNode: { } node } volume)
+        var volume = await context.Api.CallAsync(change.AsDryRun(), ct);
+        var standby = volume.Copies.FirstOrDefault(copy => copy is { Kind: DataCopyKind.Standby, At: not null });
+        if (standby is not null)
             context.Printer.WriteWarning(
-                $"Node {node} has a standby copy from {volume.StandbySyncedAt:u}, which will be kept under another name. To use it instead: gantry volume failover {volume.Name}"
+                $"Node {standby.Node} has a standby copy from {standby.At:u}, which will be kept under another name. To use it instead: gantry volume failover {volume.Name}"
             );
         if ((await context.Api.CallAsync(NodeApi.List, ct)).Items.Any(other => other.State != NodeState.Ready))
             context.Printer.WriteWarning(OldHomeWarning.Text);
@@ -131,7 +144,7 @@ internal static class VolumeHomeCommands
                 && !await ConfirmationPrompt.ConfirmAsync(context, preview: null, question, ct)
             )
                 return ExitCode.Error;
-            await context.Api.SendAsync(change, ct);
+            await context.Api.CallAsync(change, ChangeTimeout, ct);
             if (monitor is not null)
                 await monitor.WaitAsync(ct);
         }

@@ -1,11 +1,11 @@
 using System.CommandLine;
 using Gantry.Cli.Commands.Provisioning;
 using Gantry.Cli.Output;
+using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Provisioning;
-using Gantry.Model.Volumes;
 
 namespace Gantry.Cli.Commands.Volumes;
 
@@ -39,8 +39,11 @@ internal static class VolumeRemovalCommands
                         try
                         {
                             // The preview rejects unknown and in-use volumes before the confirmation prompt.
-                            var preview = await RemoveAsync(context, name, context.Get(node), isDryRun: true, ct);
-                            return await RemoveAllAsync(context, [preview], context.Get(node), ct);
+                            var preview = await context.Api.CallAsync(
+                                CreateRequest(name, context.Get(node)).AsDryRun(),
+                                ct
+                            );
+                            return await RemoveAllAsync(context, [preview], context.Get(node), withCopies: false, ct);
                         }
                         catch (CliException ex) when (ex.Code == VolumeItem.SharedProblemCode)
                         {
@@ -73,13 +76,8 @@ internal static class VolumeRemovalCommands
                 var folders = unused.Select(v => v.Name).Where(ProjectVolumeName.HoldsFolder).ToList();
                 if (unused.RemoveAll(v => folders.Contains(v.Name)) > 0)
                     context.Printer.WriteNote(ProjectVolumeName.DescribeKept(folders));
-                var spares = FindSpareCopies(unused, usage.Missing);
-                if (unused.RemoveAll(v => spares.Contains(v.Name)) > 0)
-                    context.Printer.WriteNote(
-                        $"Kept, because the node with the original does not respond: {string.Join(", ", spares)}. To remove them anyway, use 'gantry volume rm'."
-                    );
                 if (unused.Count > 0)
-                    return await RemoveAllAsync(context, unused, node: null, ct);
+                    return await RemoveAllAsync(context, unused, node: null, withCopies: true, ct);
                 context.Printer.WriteNote(
                     folders.Count > 0
                         ? "Nothing else to remove."
@@ -109,26 +107,15 @@ internal static class VolumeRemovalCommands
         return uses;
     }
 
-    // The removal of the original is refused, and its node may never return.
-    private static List<string> FindSpareCopies(List<VolumeItem> volumes, IReadOnlyList<string> missingNodes) =>
-        [
-            .. from original in volumes
-            where original.Nodes.Intersect(missingNodes).Any()
-            from copy in volumes
-            where
-                copy.Name == VolumeStandby.GetName(original.Name)
-                || SetAsideVolumeName.FindOriginal(copy.Name) == original.Name
-            select copy.Name,
-        ];
-
     private static async Task<int> RemoveAllAsync(
         CommandContext context,
         List<VolumeItem> volumes,
         string? node,
+        bool withCopies,
         CancellationToken ct
     )
     {
-        var texts = volumes.Select(v => Describe(v.Name, [.. v.Nodes.Union(v.StaleNodes)])).ToList();
+        var texts = volumes.ConvertAll(v => Describe(v, withCopies));
         if (context.IsDryRun)
         {
             texts.ForEach(t => context.Printer.WriteLine($"Would remove volume {t}."));
@@ -149,22 +136,25 @@ internal static class VolumeRemovalCommands
             [.. volumes.Select(v => v.Name)],
             async name =>
             {
-                var removed = await RemoveAsync(context, name, node, isDryRun: false, ct);
-                context.Printer.WriteLine($"Removed volume {Describe(name, removed.Nodes)}.");
+                var removed = await context.Api.CallAsync(
+                    CreateRequest(name, node).WithQuery("copies", withCopies),
+                    ct
+                );
+                context.Printer.WriteLine($"Removed volume {Describe(removed, withCopies)}.");
                 return ExitCode.Ok;
             },
             ct
         );
     }
 
-    private static string Describe(string volume, IReadOnlyList<string> nodes) =>
-        nodes.Count == 0 ? volume : $"{volume} from {string.Join(", ", nodes)}";
+    private static string Describe(VolumeItem volume, bool withCopies)
+    {
+        var nodes = volume.Nodes.Union(volume.StaleNodes).ToList();
+        var text = nodes.Count == 0 ? volume.Name : $"{volume.Name} from {string.Join(", ", nodes)}";
+        var copies = volume.Copies.Select(copy => copy.Name).Except([volume.Name]).ToList();
+        return withCopies && copies.Count > 0 ? $"{text} (with its copies {string.Join(", ", copies)})" : text;
+    }
 
-    private static Task<VolumeItem> RemoveAsync(
-        CommandContext context,
-        string volume,
-        string? node,
-        bool isDryRun,
-        CancellationToken ct
-    ) => context.Api.CallAsync(VolumeApi.Remove.Bind(volume).WithQuery("node", node).AsDryRun(isDryRun), ct);
+    private static ApiRequest<VolumeItem> CreateRequest(string volume, string? node) =>
+        VolumeApi.Remove.Bind(volume).WithQuery("node", node);
 }

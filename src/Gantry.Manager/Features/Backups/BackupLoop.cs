@@ -155,6 +155,7 @@ internal sealed partial class BackupLoop(
                 StartedRequests = plan.Status.Requests,
                 PinsBackups = plan.Status.PinnedRequest > plan.Status.StartedRequests,
                 KeyState = plan.KeyState,
+                SeenRestoreAt = plan.RestoredAt ?? plan.Status.SeenRestoreAt,
             }
         );
         var previous = tx.State.GetLatestBatch(plan.Subject);

@@ -4,6 +4,7 @@ using Gantry.Model.Backups;
 using Gantry.Model.Jobs;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
+using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.Backups;
 
@@ -45,6 +46,9 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
     /// <summary>Whether the earlier backups lack the current CA or passphrase, so that a new one is due.</summary>
     public bool HaveKeysChanged { get; init; }
 
+    /// <summary>When its volumes were last restored, once they can be copied again. A run follows each restore at once.</summary>
+    public DateTimeOffset? RestoredAt { get; init; }
+
     public BackupPlanId Id => Status.GetPlanId();
 
     /// <summary>What users call it.</summary>
@@ -55,6 +59,8 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
 
     /// <summary>Whether it is running, or has been requested.</summary>
     public bool IsInProgress => Status.IsRunning || IsRequested;
+
+    private bool FollowsRestore => RestoredAt is not null && RestoredAt != Status.SeenRestoreAt;
 
     private bool IsRequested => Status.Requests > Status.StartedRequests;
 
@@ -114,7 +120,7 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
 
         // An attempt in the future was made while the clock was wrong.
         var last = Status.LastAttemptAt ?? Since;
-        if (HaveKeysChanged || last > now + (Interval < RetryDelay ? Interval : RetryDelay))
+        if (HaveKeysChanged || FollowsRestore || last > now + (Interval < RetryDelay ? Interval : RetryDelay))
             return now;
         var next = GetNextOccurrence(last);
         return Status.Problem is not null && last + RetryDelay < next ? last + RetryDelay : next;
@@ -128,6 +134,7 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
         Status is { Problem: not null, BackupTime: { } failed }
         && !IsRequested
         && !HaveKeysChanged
+        && !FollowsRestore
         && failed <= now
         && now < GetNextOccurrence(failed)
             ? failed
@@ -145,6 +152,7 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
             Service = service,
             Policy = policy,
             Stack = service.Stack,
+            RestoredAt = FindRestoreTime(state, service, policy),
             Timeout = policy.Timeout ?? VolumeBackupPolicy.DefaultTimeout,
             IsSuspended =
                 state.Settings.IsPausedCopy
@@ -154,6 +162,26 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
                         : service.FileSpec.Mode.IsJob && !state.GetUses(service).Any(use => use.Volume.Homes.Count > 0)
                 ),
         };
+
+    private static DateTimeOffset? FindRestoreTime(Snapshot state, Service service, VolumeBackupPolicy policy)
+    {
+        var volumes = state.GetUses(service).Select(use => use.Volume).ToList();
+        if (volumes.Max(volume => volume.Restore?.At) is not { } restoredAt)
+            return null;
+
+        // A user who goes on to restore another file or volume from the newest backup must not get its present state.
+        var copies = volumes.SelectMany(volume => DataInventory.Read(state).ListCopies(volume.Name));
+        if (copies.Any(copy => copy is { Backup: not null, ProtectsCurrentData: true }))
+            return null;
+
+        // The task on the replaced data may not have stopped yet.
+        var sources = VolumeBackupSource.FindAll(state, service, policy);
+        var homes = volumes.SelectMany(volume => volume.Homes).ToList();
+        var isReady =
+            homes.TrueForAll(home => home.State == VolumeHomeState.Confirmed)
+            && sources.TrueForAll(source => homes.Exists(home => home.Node == source.Node));
+        return isReady ? restoredAt : null;
+    }
 
     // Once for each storage is enough unless others write to its volumes: equal backups would only displace those from before the stop.
     private static bool NeedsBackupWhileIdle(

@@ -6,6 +6,7 @@ using Gantry.Model.Backups;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.Nodes;
 
@@ -124,8 +125,8 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
             .Select(v => v.Name)
             .ToList();
         if (volumes.Count == 0)
-            return null;
-        var copied = volumes.Find(name => state.FindStandbyTime(state.FindVolume(name)!) is not null);
+            return FindOtherData(state, node);
+        var copied = volumes.Find(name => DataInventory.Read(state).FindStandbyTime(name) is not null);
         var (noun, pronoun) = volumes.Count == 1 ? ("volume", "it") : ("volumes", "them");
         var more = volumes.Count > MaxVolumesShown ? $" and {volumes.Count - MaxVolumesShown} more" : "";
         return (
@@ -133,6 +134,25 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
             copied is not null && node.State == NodeState.Down
                 ? $"Volume {copied} has an older standby copy: use it first with 'gantry volume failover {copied}'"
                 : "Move the data first with 'gantry volume move'"
+        );
+    }
+
+    private static (string Loss, string Fix)? FindOtherData(Snapshot state, Node node)
+    {
+        var data = DataInventory.Read(state);
+        var copies = data.OnNodes.Concat(state.Services.SelectMany(data.ListHostFolders));
+        if (DataLoss.Find(state, [.. copies.Where(copy => copy.Node!.Id == node.Id)]).FirstOrDefault() is not { } loss)
+            return null;
+
+        var (subject, service) = (loss.Copy.Subject, loss.Services[0]);
+        if (loss.Copy.Kind == DataCopyKind.HostFolder)
+            return (
+                $"Node {node.Name} has the folder {subject} of {service}, which waits for it after the removal.",
+                "Copy the folder to another node first, and deploy the service with the constraint node.name == NODE"
+            );
+        return (
+            $"Node {node.Name} has a copy of volume {subject} that {service} waits for.",
+            $"Use it first as 'gantry explain {service}' shows"
         );
     }
 }

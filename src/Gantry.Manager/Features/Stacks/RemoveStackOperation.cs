@@ -1,4 +1,6 @@
 using Gantry.Manager.Changes;
+using Gantry.Manager.Orchestration.Dangers;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.ProjectFiles;
 
@@ -63,15 +65,19 @@ internal sealed class RemoveStackOperation(ControlOperationExecutor executor)
     }
 
     // The removal would wait for that service, and then delete what it has written meanwhile.
-    private static string? FindOtherUse(Snapshot state, string stack) =>
-        (
-            from volume in state.GetVolumes(stack)
-            from service in state.Services
-            where
-                service.Stack != stack
-                && !service.IsRemoved
-                && state.FindStack(service.Stack) is not { IsRemoved: true }
-            where service.Spec.Container.GetVolumeNames().Contains(volume.Name)
-            select $"Volume {volume.Name} is also used by service {service.FullName}. Remove that first, or leave out --volumes."
-        ).FirstOrDefault();
+    private static string? FindOtherUse(Snapshot state, string stack)
+    {
+        var leaving = state
+            .Stacks.Where(other => other.Name == stack || other.IsRemoved)
+            .SelectMany(other => DeclaredStack.Read(state, other.Name).Services.Concat(state.GetServices(other.Name)))
+            .Select(service => service.FullName)
+            .ToList();
+        foreach (var volume in state.GetVolumes(stack))
+        {
+            if (DataLoss.FindUsers(state, volume.Name, node: null).Except(leaving).FirstOrDefault() is { } user)
+                return $"Volume {volume.Name} is also used by service {user}. Remove that first, or leave out --volumes.";
+        }
+
+        return null;
+    }
 }

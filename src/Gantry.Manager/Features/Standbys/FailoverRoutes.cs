@@ -51,6 +51,20 @@ internal sealed class FailoverRoutes(
         return (new VolumeMovePlan(state, volume, home, now), home);
     }
 
+    private static IEnumerable<string> DescribeRestore(
+        string volume,
+        VolumeRestore? restore,
+        DateTimeOffset dataFrom,
+        bool repeatsRestore
+    )
+    {
+        if (restore is null || dataFrom > restore.At)
+            yield break;
+        yield return repeatsRestore
+            ? $"Volume {volume} was restored from backup {restore.Backup} at {restore.At:u}, and has no later copy. That backup is used again."
+            : $"Volume {volume} was restored at {restore.At:u}, and has no later copy. The failover undoes that restore: repeat it afterwards.";
+    }
+
     private static IEnumerable<string> DescribeLoss(
         Snapshot state,
         NodeId home,
@@ -73,7 +87,7 @@ internal sealed class FailoverRoutes(
         var (requested, agreed) = request.ReadBody();
         var (group, _) = FindLost(store.Current, name, time.GetUtcNow());
         var (standbys, notes) = await FindStandbysAsync(group, requested, request.Aborted);
-        if (standbys.Count == 0)
+        if (standbys.TrueForAll(standby => standby.SyncedAt < group.Volumes.Max(volume => volume.Restore?.At)))
             await catalog.SyncAsync(
                 store.Current.GetBackedUpStacks().Where(stack => group.Uses.Exists(use => use.Service.Stack == stack)),
                 request.Aborted
@@ -95,9 +109,20 @@ internal sealed class FailoverRoutes(
                     $"{change.Actor} started a failover of {VolumeMoveTransitions.FormatNames(lost.Volumes)} to node {plan.Volumes[0].Node}, with the data of {dataFrom:u}.",
                     lost.Volumes[0].Stack
                 );
+                var restore = tx.State.FindVolume(name)!.Restore;
+
+                // The backup that was restored has the data as it was at the restore.
+                var repeatsRestore = standby is null && backup!.Id == restore?.Backup;
+                var loss = DescribeLoss(tx.State, home, repeatsRestore ? restore!.At : dataFrom, change.Now);
                 return plan with
                 {
-                    Warnings = [.. notes, .. DescribeLoss(tx.State, home, dataFrom, change.Now), .. plan.Warnings],
+                    Warnings =
+                    [
+                        .. notes,
+                        .. DescribeRestore(name, restore, dataFrom, repeatsRestore),
+                        .. loss,
+                        .. plan.Warnings,
+                    ],
                 };
             },
             request.IsDryRun,

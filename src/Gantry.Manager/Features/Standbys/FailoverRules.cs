@@ -1,4 +1,3 @@
-using Gantry.Manager.Features.Backups.Restores;
 using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
@@ -14,6 +13,7 @@ namespace Gantry.Manager.Features.Standbys;
 /// <list type="number">
 /// <item>Only a single home that cannot serve its data is replaced, and not during a move or a restore.</item>
 /// <item>The newest standby copy is used. A backup is used only without one, because its storage may be down or damaged.</item>
+/// <item>A restore is not undone: a backup with the restored data comes before a standby copy from before the restore.</item>
 /// <item>The data is never older than what the user has agreed to.</item>
 /// </list>
 /// </remarks>
@@ -30,7 +30,7 @@ internal static class FailoverRules
         var cannotRunTasks = state.Find(home.Node) is { State: NodeState.EngineDown } or { IsHeldBack: true };
         if (!isLost && !cannotRunTasks)
             return $"Node {state.GetNodeName(home.Node)}, which has volume {volume.Name}, is not known to be down. To change the node without losing writes: gantry volume move {volume.Name} --to NODE";
-        return RestoreHandler.FindConflict(state, volume.Name);
+        return VolumeLocator.FindConflict(state, volume.Name);
     }
 
     /// <summary>Returns the nodes to ask for their standby copy.</summary>
@@ -52,8 +52,9 @@ internal static class FailoverRules
         DateTimeOffset? agreed
     )
     {
-        var standby = standbys.MaxBy(copy => copy.SyncedAt);
-        var backup = state.FindBackupWithFiles(volume);
+        var best = DataInventory.Read(state).FindBestBackup(volume);
+        var backup = best?.Backup;
+        var standby = standbys.Where(copy => !WouldUndoRestore(state, copy, best)).MaxBy(copy => copy.SyncedAt);
         if ((standby?.SyncedAt ?? backup?.CreatedAt) is not { } dataFrom)
             return null;
         if (dataFrom < agreed)
@@ -63,10 +64,16 @@ internal static class FailoverRules
         if (standby is null)
             return new(dataFrom, Standby: null, backup);
 
-        var isBackupNewer = backup?.CreatedAt > dataFrom;
-        var hasFailedDrill = backup?.Drill?.Problem is not null;
-        return new(dataFrom, standby, isBackupNewer && !hasFailedDrill ? backup : null);
+        return new(dataFrom, standby, IsWorthMentioning(backup, dataFrom) ? backup : null);
     }
+
+    private static bool IsWorthMentioning(VolumeBackup? backup, DateTimeOffset dataFrom) =>
+        backup is { Drill: null or { Problem: null } } && backup.CreatedAt > dataFrom;
+
+    private static bool WouldUndoRestore(Snapshot state, VolumeStandby standby, DataCopy? backup) =>
+        backup is not null
+        && standby.SyncedAt < state.FindVolume(backup.Subject)?.Restore?.At
+        && DataInventory.Read(state).HasRestoredData(backup);
 }
 
 /// <summary>The data that replaces a lost home.</summary>

@@ -1,6 +1,7 @@
 using Gantry.Manager.Features.VolumeMoves;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.NodeCalls;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.NodeOperations;
@@ -24,16 +25,17 @@ internal sealed partial class StandbyCleanupLoop(
 
     protected override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
     {
-        var copies =
-            from node in nodeClient.ReadyNodes
-            from copy in node.MadeVolumes ?? []
-            where copy.Labels.ContainsKey(VolumeStandby.Label)
-            select (node, copy.Name, Original: copy.Labels[VolumeStandby.Label]);
-        foreach (var (node, name, original) in copies.ToList())
+        var copies = DataInventory.Read(state).OnNodes.Where(copy => copy.Kind == DataCopyKind.Standby);
+        foreach (var copy in copies)
         {
+            var (node, name, original) = (copy.Node!, copy.Name, copy.Subject);
+            var isOurs = node.MadeVolumes?.Any(made =>
+                made.Name == name && made.Labels.ContainsKey(VolumeStandby.Label)
+            );
+            if (isOurs is not true || !nodeClient.ReadyNodes.Any(ready => ready.Id == node.Id))
+                continue;
             if (
                 Store.Current.FindVolume(original) is not { } volume
-                || name != VolumeStandby.GetName(original)
                 || !StandbyRules.IsObsolete(Store.Current, volume, node.Id)
             )
                 continue;

@@ -1,4 +1,4 @@
-using Gantry.Manager.Features.Backups.Restores;
+using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
@@ -28,7 +28,7 @@ internal static class StandbyRules
         var isCreated = home.State != VolumeHomeState.New;
         var isReady = state.Find(home.Node)?.State == NodeState.Ready;
         var isLostOrInDoubt = VolumeProblem.Find(state, volume) is not null;
-        var isMovingOrRestoring = RestoreHandler.FindConflict(state, volume.Name) is not null;
+        var isMovingOrRestoring = VolumeLocator.FindConflict(state, volume.Name) is not null;
         return isCreated && isReady && !isLostOrInDoubt && !isMovingOrRestoring;
     }
 

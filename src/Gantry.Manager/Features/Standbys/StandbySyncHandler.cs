@@ -43,7 +43,7 @@ internal sealed class StandbySyncHandler(
             .Select(use => use.Volume)
             .Where(volume => StandbyRules.CanSync(state, volume))
             .ToList()
-        let isMissing = volumes.Exists(volume => state.FindStandbyTime(volume) is null)
+        let isMissing = volumes.Exists(volume => DataInventory.Read(state).FindStandbyTime(volume.Name) is null)
             || HasNewImage(state, service, status)
         let interval = service.FileSpec.Standby!.Interval
         select new BackupPlan(status, Schedule: "", Since: default)
@@ -52,6 +52,7 @@ internal sealed class StandbySyncHandler(
             Interval = isMissing && interval > MissingCopyInterval ? MissingCopyInterval : interval,
             Timeout = TimeSpan.FromDays(7),
             IsSuspended = volumes is [],
+            RestoredAt = volumes.Max(volume => volume.Restore?.At),
         };
 
     // A sync that fails every minute is one event.

@@ -33,7 +33,7 @@ internal sealed partial class KeptCopyLoop(
         [
             .. nodeClient.ReadyNodes.SelectMany(
                 node => KeptCopyRules.FindAll(state, node),
-                (node, name) => (node.Id, name)
+                (node, copy) => (node.Id, copy.Name)
             ),
         ];
         foreach (var (node, name) in _seen.Intersect(earlier))

@@ -81,39 +81,25 @@ internal sealed class RemoveVolumeOperation(StateStore store, NodeClient nodeCli
 
     private static string? CheckNotInUse(Snapshot state, string volume, IReadOnlyList<Node> nodes)
     {
-        var existing = state.FindVolume(volume);
-        if (existing?.Move is { IsActive: true })
+        if (state.FindVolume(volume)?.Move is { IsActive: true })
             return $"Volume {volume} is being moved. Wait for that, or cancel it with 'gantry volume move {volume} --cancel'.";
 
-        // The compose file does not name an anonymous volume, so only a container can be using it; its node checks
-        // that.
-        var services =
-            existing is not null && state.IsLocal(existing)
-                ? state
-                    .FindUses(volume)
-                    .Where(use => use.Service.Spec.Container.MountsVolume(volume) && NeedsAny(state, use, nodes))
-                    .Select(use => use.Service)
-                : state.Services.Where(s => !s.IsRemoved && s.Spec.Container.MountsVolume(volume));
-        var users = services
-            .Where(s => !JobRunQueries.IsFinishedCommand(state, s))
-            .Select(s => s.FullName)
-            .Union(state.FindPendingServices(service => service.Container.MountsVolume(volume)))
+        var ids = nodes.Select(node => (NodeId?)node.Id).DefaultIfEmpty().ToList();
+        var users = ids.SelectMany(node => DataLoss.FindUsers(state, volume, node))
+            .Distinct()
             .Order(StringComparer.Ordinal)
             .ToList();
-        return users.Count == 0
-            ? null
-            : $"Volume {volume} is used by {(users.Count == 1 ? "service" : "services")} {string.Join(", ", users)}. Remove {(users.Count == 1 ? "it" : "them")} first with 'gantry service rm', or remove the volume from the compose file and deploy again.";
-    }
+        if (users.Count > 0)
+        {
+            var (noun, pronoun) = users.Count == 1 ? ("service", "it") : ("services", "them");
+            return $"Volume {volume} is used by {noun} {string.Join(", ", users)}. Remove {pronoun} first with 'gantry service rm', or remove the volume from the compose file and deploy again.";
+        }
 
-    // While it is undecided which copy is the current one, any may be.
-    private static bool NeedsAny(Snapshot state, VolumeUse use, IReadOnlyList<Node> nodes) =>
-        nodes.Count == 0
-        || state.FindNewerCopies(use.Volume).Intersect(nodes.Select(node => node.Id)).Any()
-        || nodes.Any(node =>
-            use.Volume.Homes.Count == 0
-                ? !use.Volume.StaleNodes.Contains(node.Id)
-                : use.FindHome(node.Id)?.Node == node.Id
-        );
+        var removed = DataInventory
+            .Read(state)
+            .OnNodes.Where(copy => copy.Name == volume && ids.Contains(copy.Node!.Id));
+        return DataLoss.Find(state, [.. removed]).FirstOrDefault()?.DescribeLastCopy();
+    }
 
     // Otherwise services would still be sent to the node for data that is gone.
     private static void Forget(Transaction tx, string volume, NodeId id, Actor actor, DateTimeOffset now)

@@ -7,6 +7,7 @@ using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
+using Gantry.Model.Volumes;
 using Gantry.Wire;
 using Microsoft.AspNetCore.Http;
 
@@ -109,7 +110,7 @@ internal sealed class VolumeBackupRelay(
             {
                 var result = await worker.ReadMessageAsync<VolumeOperationResult>(clientLeft);
                 if (result.Problem is null)
-                    await RecordAsync(volume, node, http.Caller.Actor, ct);
+                    await RecordAsync(volume, node, isStale: spec.StaleUpTo is not null, http.Caller.Actor, ct);
                 await client.WriteMessageAsync(
                     result with
                     {
@@ -136,7 +137,7 @@ internal sealed class VolumeBackupRelay(
         http.Caller.Access < AccessLevel.Operate
         && !StackHostPrivilegeDetector.InspectVolume(store.Current, volume).Any();
 
-    private async Task RecordAsync(string volume, Node node, Actor actor, CancellationToken ct)
+    private async Task RecordAsync(string volume, Node node, bool isStale, Actor actor, CancellationToken ct)
     {
         var restored = actor.CreateEvent(
             time.GetUtcNow(),
@@ -146,7 +147,15 @@ internal sealed class VolumeBackupRelay(
         {
             NodeId = node.Id,
         };
-        await store.UpdateAsync(tx => tx.AddEvent(restored), ct);
+        await store.UpdateAsync(
+            tx =>
+            {
+                tx.AddEvent(restored);
+                if (!isStale && tx.State.FindVolume(volume) is { } stored)
+                    tx.Put(stored with { Restore = new VolumeRestore(restored.At) });
+            },
+            ct
+        );
 
         // The user's next command may need the copy, which the node has reported as incomplete meanwhile.
         await volumeCopies.WaitForRestoreAsync(volume, node.Id, ct);

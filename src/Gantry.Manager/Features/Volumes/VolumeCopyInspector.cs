@@ -140,14 +140,10 @@ internal sealed class VolumeCopyInspector(StateStore store, NodeClient nodeClien
     {
         var state = store.Current;
 
-        // By its name, the standby copy of ./data would be the volume of ./data/standby.
-        var standbys = state
-            .Nodes.SelectMany(node => node.MadeVolumes ?? [])
-            .Where(copy => copy.Labels.ContainsKey(VolumeStandby.Label))
-            .Select(copy => copy.Name);
-        var volumes = state
-            .Nodes.SelectMany(node => node.GetVolumeNames())
-            .Except(standbys)
+        var volumes = DataInventory
+            .Read(state)
+            .OnNodes.Where(copy => !copy.IsRenamed)
+            .Select(copy => copy.Name)
             .Union(state.Volumes.Where(volume => volume.Homes.Count > 0).Select(volume => volume.Name))
             .Select(ProjectVolumeName.Parse)
             .OfType<ProjectVolumeName>()

@@ -71,7 +71,10 @@ internal static class VolumeHomeOperations
         {
             Homes = [.. next.Homes.Select(home => home with { Slots = [.. home.Slots.Except(slots)] })],
         };
-        context.Tx.Put(VolumeHomeDecision.Choose(next, copy, copies, slots, isNewest: volume.Homes.Any(copy.Matches)));
+        var isNewest = volume.Homes.Any(copy.Matches);
+        if (!isNewest && volume.Homes.Count > 0)
+            next = next with { Restore = new VolumeRestore(context.Now) };
+        context.Tx.Put(VolumeHomeDecision.Choose(next, copy, copies, slots, isNewest));
         var instead =
             replaced.Count == 0
                 ? ""
@@ -83,6 +86,20 @@ internal static class VolumeHomeOperations
             node.Id,
             $"made the copy of volume {name} on node {node.Name} the current one{instead}"
         );
+        return null;
+    }
+
+    /// <summary>Records that the data on a node was replaced, and makes that node the home if another one is.</summary>
+    /// <param name="backup">See <see cref="VolumeRestore.Backup"/>.</param>
+    /// <inheritdoc cref="Use" path="/param"/>
+    public static string? CompleteRestore(ChangeContext context, string name, Node node, Node? from, string? backup)
+    {
+        var isElsewhere =
+            context.Tx.State.FindVolume(name) is { Homes.Count: > 0 } old && old.FindHome(node.Id) is null;
+        if (isElsewhere && Use(context, name, node, from) is { } problem)
+            return problem;
+        if (context.Tx.State.FindVolume(name) is { } volume)
+            context.Tx.Put(volume with { Restore = new VolumeRestore(context.Now, backup) });
         return null;
     }
 
@@ -108,7 +125,7 @@ internal static class VolumeHomeOperations
             .Select(c => c.Node.Id)
             .Where(id => next.FindHome(id) is null)
             .Aggregate(next, (v, id) => v.MarkStale(id));
-        context.Tx.Put(next);
+        context.Tx.Put(next with { Restore = null });
         RecordEvent(
             context,
             volume,

@@ -15,7 +15,8 @@ internal sealed class VolumeHomeRoutes(
     StateStore store,
     TimeProvider time,
     VolumeCopyInspector volumeCopies,
-    ChangeVolumeHomeOperation changeVolumeHome
+    ChangeVolumeHomeOperation changeVolumeHome,
+    UseKeptCopyOperation useKeptCopy
 ) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
@@ -47,18 +48,8 @@ internal sealed class VolumeHomeRoutes(
         );
         routes.MapMutation(
             VolumeApi.Use,
-            Describe(
-                "Makes the copy of a volume on one node the current one. The previous one is kept as a stale copy."
-            ),
-            request =>
-                ChangeAsync(request, request.ReadBody, (context, name, body) =>
-                    VolumeHomeOperations.Use(
-                        context,
-                        name,
-                        context.Tx.State.ResolveNode(body.Node),
-                        FindNode(context, body.From)
-                    )
-                )
+            Describe("Makes a stale, kept or standby copy of a volume the current one. The previous data is kept."),
+            UseAsync
         );
         routes.MapMutation(
             VolumeApi.Reset,
@@ -87,6 +78,32 @@ internal sealed class VolumeHomeRoutes(
 
     private static Node? FindNode(ChangeContext context, string? name) =>
         name is null ? null : context.Tx.State.ResolveNode(name);
+
+    private async Task<VolumeItem> UseAsync(MutatingApiRequest<VolumeUseRequest> request)
+    {
+        request.RejectPrecondition("A volume");
+        var (volume, body) = (request.Http.GetRouteText("volume"), request.ReadBody());
+        if (body.Copy is not null && body.Copy != volume)
+        {
+            var item = await useKeptCopy.RunAsync(volume, body, request.Context, request.Aborted);
+            await volumeCopies.WaitForStopRequestsAsync(volume, request.Aborted);
+            return item;
+        }
+
+        var node = body.Node
+            ?? throw ApiProblemFactory.CreateInvalidRequest("Name the copy to use with 'node' or 'copy'.");
+        return await ChangeAsync(
+            request,
+            () => body,
+            (context, name, _) =>
+                VolumeHomeOperations.Use(
+                    context,
+                    name,
+                    context.Tx.State.ResolveNode(node),
+                    FindNode(context, body.From)
+                )
+        );
+    }
 
     private async Task<VolumeItem> ChangeAsync<TBody>(
         MutatingApiRequest request,

@@ -4,8 +4,8 @@ using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
-using Gantry.Model.Backups;
 using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.Volumes;
@@ -16,24 +16,35 @@ internal static class VolumeItemMapper
     /// <summary>Returns the volumes of stacks, then those that removed stacks have left on their nodes.</summary>
     public static IEnumerable<VolumeItem> GetAll(Snapshot state)
     {
-        var (users, backups) = (GetUsers(state), GetBackupTimes(state));
+        var users = GetUsers(state);
         var retained = state
-            .Nodes.SelectMany(n => n.MadeVolumes ?? [])
-            .Select(v => v.Name)
+            .Nodes.SelectMany(node => (node.MadeVolumes ?? []).Select(made => GetListedName(state, node, made.Name)))
             .Distinct()
             .Where(name => state.FindVolume(name) is null)
             .Order(StringComparer.Ordinal);
         return state
-            .Volumes.Where(v => !VolumeNameTemplate.IsTemplate(v.Name))
-            .Select(v => ToItem(state, v, users, backups))
+            .Volumes.Where(volume => !VolumeNameTemplate.IsTemplate(volume.Name) && !IsRemovedCopy(state, volume))
+            .Select(volume => ToItem(state, volume, users))
             .Concat(retained.Select(name => FindRetained(state, name)).OfType<VolumeItem>());
     }
 
-    /// <returns>Null if <see cref="GetAll"/> has no volume of this name.</returns>
-    public static VolumeItem? Find(Snapshot state, string name) =>
-        VolumeNameTemplate.IsTemplate(name) ? null
-        : state.FindVolume(name) is { } volume ? ToItem(state, volume, GetUsers(state), GetBackupTimes(state))
-        : FindRetained(state, name);
+    /// <summary>Also finds a kept or standby copy by its own name, although lists show it with its volume.</summary>
+    public static VolumeItem? Find(Snapshot state, string name)
+    {
+        if (VolumeNameTemplate.IsTemplate(name))
+            return null;
+        return state.FindVolume(name) is { } volume
+            ? ToItem(state, volume, GetUsers(state))
+            : FindRetained(state, name);
+    }
+
+    /// <summary>Returns the name of the item that shows this volume of a node.</summary>
+    public static string GetListedName(Snapshot state, Node node, string name) =>
+        DataInventory.FindOriginal(state, node, name)?.Volume ?? name;
+
+    /// <summary>Whether the record only tracks the removal of a kept or standby copy.</summary>
+    public static bool IsRemovedCopy(Snapshot state, Volume volume) =>
+        volume.IsRemoved && state.Nodes.Any(node => DataInventory.FindOriginal(state, node, volume.Name) is not null);
 
     /// <summary>Whether the cluster or a node has a volume of this name, or a template that stands for it.</summary>
     public static bool IsNameTaken(Snapshot state, string name) =>
@@ -52,25 +63,7 @@ internal static class VolumeItemMapper
             .OrderBy(user => user.FullName, StringComparer.Ordinal)
             .ToLookup(user => user.Volume, user => user.FullName);
 
-    /// <summary>Returns when each volume was backed up, and when each service was dumped. Other lineages and lost backups do not count.</summary>
-    private static ILookup<(string Name, bool IsDump), DateTimeOffset?> GetBackupTimes(Snapshot state) =>
-        state
-            .GetAll<VolumeBackup>()
-            .Where(backup => !state.IsOnLostNode(backup.Repository))
-            .Where(backup => state.FindByName<BackupRepository>(backup.Repository)?.IsDamaged is not true)
-            .SelectMany(backup => backup.Snapshots, (backup, snapshot) => (backup, snapshot))
-            .Where(pair => !state.IsOtherLineage(pair.backup, pair.snapshot))
-            .ToLookup(
-                pair => (pair.snapshot.IsDump ? pair.backup.Service : pair.snapshot.Volume, pair.snapshot.IsDump),
-                pair => (DateTimeOffset?)pair.backup.CreatedAt
-            );
-
-    private static VolumeItem ToItem(
-        Snapshot state,
-        Volume volume,
-        ILookup<string, string> users,
-        ILookup<(string Name, bool IsDump), DateTimeOffset?> backups
-    )
+    private static VolumeItem ToItem(Snapshot state, Volume volume, ILookup<string, string> users)
     {
         var nodes = state.IsLocal(volume) ? volume.Homes.Select(home => home.Node) : volume.Nodes;
 
@@ -80,8 +73,8 @@ internal static class VolumeItemMapper
             .FindCopies(volume.Name)
             .Where(copy => copy.IsFormerHome(state, volume))
             .Select(copy => copy.Node.Id);
-        var standby = state.FindStandby(volume);
-        var backedUpAt = backups[(volume.Name, false)].Max();
+        var data = DataInventory.Read(state);
+        var backedUpAt = data.ListBackups(volume.Name).FirstOrDefault(copy => copy.ProtectsCurrentData)?.At;
         var conditions = VolumeConditions.Derive(state, volume);
         return new VolumeItem(
             volume.Name,
@@ -101,16 +94,9 @@ internal static class VolumeItemMapper
             Labels = volume.Spec.Labels,
             StaleNodes = GetNames(state, volume.StaleNodes.Except(newer)),
             BackedUpAt = backedUpAt,
-            DumpedAt = FindDumpTime(
-                state,
-                volume.Name,
-                users[volume.Name].SelectMany(service => backups[(service, true)])
-            ),
+            DumpedAt = data.ListDumps(volume.Name).FirstOrDefault(copy => copy.ProtectsCurrentData)?.At,
             LacksBackup = backedUpAt is null && users.Contains(volume.Name) && volume.Spec.IsPersistent,
-            StandbyNode = standby is null ? null : state.GetNodeName(standby.Node),
-            StandbySyncedAt = standby?.SyncedAt,
-            IsStandbyOtherLineage = standby is not null && state.IsOtherLineage(volume, standby),
-            KeptCopies = volume.StaleNodes is [] ? null : FindKeptCopies(state, volume.Name),
+            Copies = ListCopies(state, volume.Name),
             Conditions = conditions,
             Problem = conditions is [var problem, ..] ? $"{problem.Message} {problem.Fix}" : volume.Spec.WaitReason,
             Move = volume.Move is not { } move
@@ -133,47 +119,52 @@ internal static class VolumeItemMapper
         };
     }
 
-    // Finding the writers of a volume reads all services.
-    private static DateTimeOffset? FindDumpTime(
-        Snapshot state,
-        string volume,
-        IEnumerable<DateTimeOffset?> dumpsOfUsers
-    ) => dumpsOfUsers.Any() ? state.FindDump(volume)?.CreatedAt : null;
-
-    // Nothing is stored about a removed stack any more; its remaining volumes are known only from what the nodes
-    // report.
+    // Nothing is stored about a removed stack any more; its remaining volumes are known only from what the nodes report.
     private static VolumeItem? FindRetained(Snapshot state, string name)
     {
+        var renamed = DataInventory
+            .Read(state)
+            .ListOnNodes(name)
+            .Where(copy => copy.IsRenamed)
+            .Select(copy => copy.Name);
+        var names = renamed.Append(name).ToHashSet();
         var created = state
-            .Nodes.SelectMany(node =>
-                (node.MadeVolumes ?? []).Where(v => v.Name == name).Select(v => (Node: node, v.Driver, v.Stack))
-            )
+            .Nodes.SelectMany(node => node.MadeVolumes ?? [], (node, spec) => (Node: node, Spec: spec))
+            .Where(made => names.Contains(made.Spec.Name))
             .ToList();
-        var byStaleness = created.ToLookup(
-            m => m.Node.FindMarker(name)?.State == VolumeCopyState.Stale,
-            m => m.Node.Id
-        );
-        var original = SetAsideVolumeName.FindOriginal(name) is { } copied ? state.FindVolume(copied) : null;
-        var stack = original?.Stack
-            ?? created
-                .Select(m => m.Stack)
-                .FirstOrDefault(owner => owner is not null && state.FindStack(owner) is not null);
-        return created.Count == 0
-            ? null
-            : new VolumeItem(name, stack, created[0].Driver, false, GetNames(state, byStaleness[false]), [])
-            {
-                Kept =
-                    original is null && stack is null && !(created[0].Stack is null && HasPrefixOfStack(state, name)),
-                StaleNodes = GetNames(state, byStaleness[true]),
-                KeptCopies = FindKeptCopies(state, name),
-            };
+        if (created.Count == 0)
+            return null;
+
+        var byStaleness = created
+            .Where(made => made.Spec.Name == name)
+            .ToLookup(made => made.Node.FindMarker(name)?.State == VolumeCopyState.Stale, made => made.Node.Id);
+        var original = state.FindVolume(GetListedName(state, created[0].Node, name));
+        var owners = created.Select(made => made.Spec.Stack).OfType<string>();
+        var stack = original?.Stack ?? owners.FirstOrDefault(owner => state.FindStack(owner) is not null);
+        var awaitsDeploy = !owners.Any() && HasPrefixOfStack(state, name);
+        return new VolumeItem(name, stack, created[0].Spec.Driver, false, GetNames(state, byStaleness[false]), [])
+        {
+            Kept = original is null && stack is null && !awaitsDeploy,
+            StaleNodes = GetNames(state, byStaleness[true]),
+            Copies = ListCopies(state, name),
+        };
     }
 
-    private static List<KeptCopyItem>? FindKeptCopies(Snapshot state, string name) =>
-        state.Nodes.Select(node => KeptCopyRules.Describe(state, node, name)).OfType<KeptCopyItem>().ToList()
-            is [_, ..] copies
-            ? copies
-            : null;
+    private static List<VolumeCopyItem> ListCopies(Snapshot state, string volume) =>
+        [
+            .. DataInventory
+                .Read(state)
+                .ListOnNodes(volume)
+                .Where(copy => copy.Kind != DataCopyKind.Current)
+                .Select(copy => new VolumeCopyItem(copy.Kind, copy.Name, copy.Node!.Name)
+                {
+                    At = copy.At,
+                    Bytes = copy.Bytes,
+                    IsOtherLineage = copy.IsOtherLineage,
+                    ExpiresAt = KeptCopyRules.FindExpiry(state, copy.Node, copy.Name),
+                    Problem = copy.Problem,
+                }),
+        ];
 
     // A volume that was restored for the next deploy has no stack yet.
     private static bool HasPrefixOfStack(Snapshot state, string volume) =>

@@ -18,7 +18,8 @@ internal static class VolumeLists
             (state, change) =>
                 change switch
                 {
-                    ObjectChange.Of<Model.Volumes.Volume> { Latest: var volume } => [volume.Name],
+                    ObjectChange.Of<Model.Volumes.Volume> { Latest: var volume }
+                        when !VolumeItemMapper.IsRemovedCopy(state, volume) => [volume.Name],
                     ObjectChange.Of<Model.Backups.VolumeBackup> { Latest.Stack: var stack } => state
                         .GetServices(stack)
                         .SelectMany(service => GetMountedVolumes(state, service)),
@@ -30,8 +31,11 @@ internal static class VolumeLists
                         .Union(GetMountedVolumes(state, service.New)),
                     ObjectChange.Of<Node> node
                         when !ReferenceEquals(node.Old?.MadeVolumes, node.New?.MadeVolumes)
-                            || !ReferenceEquals(node.Old?.VolumeCopies, node.New?.VolumeCopies) => GetVolumes(node.Old)
-                        .Union(GetVolumes(node.New)),
+                            || !ReferenceEquals(node.Old?.VolumeCopies, node.New?.VolumeCopies) => GetVolumes(
+                            state,
+                            node.Old
+                        )
+                        .Union(GetVolumes(state, node.New)),
                     _ => [],
                 }
         )
@@ -44,6 +48,13 @@ internal static class VolumeLists
             state.Volumes.Select(v => v.Name).Where(volume => Model.Volumes.VolumeNameTemplate.Matches(name, volume))
         );
 
-    private static IEnumerable<string> GetVolumes(Node? node) =>
-        (node?.MadeVolumes ?? []).Select(v => v.Name).Concat((node?.VolumeCopies ?? []).Select(v => v.Name));
+    private static IEnumerable<string> GetVolumes(Snapshot state, Node? node)
+    {
+        if (node is null)
+            return [];
+        var names = (node.MadeVolumes ?? [])
+            .Select(made => made.Name)
+            .Union(node.VolumeCopies.Select(copy => copy.Name));
+        return names.Select(name => VolumeItemMapper.GetListedName(state, node, name));
+    }
 }

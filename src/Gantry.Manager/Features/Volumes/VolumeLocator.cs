@@ -1,6 +1,7 @@
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
@@ -83,6 +84,20 @@ internal static class VolumeLocator
         return $"Volume {volume} is used by {noun} {string.Join(", ", services.Select(s => s.FullName))}. "
             + $"Stop {pronoun} first with {FormatStopCommands(services)}{force}.";
     }
+
+    /// <summary>Whether a restore or a failover of the volume is under way.</summary>
+    public static bool IsRestoring(Snapshot state, string volume) =>
+        state
+            .GetAll<NodeOperation>()
+            .Where(operation => operation.IsActive)
+            .SelectMany(operation => operation.Restore?.Volumes ?? operation.Failover?.Volumes ?? [])
+            .Contains(volume);
+
+    /// <returns>Why a restore or a failover of the volume must wait; null if it can start.</returns>
+    public static string? FindConflict(Snapshot state, string volume) =>
+        state.FindVolume(volume)?.Move is { IsActive: true } || IsRestoring(state, volume)
+            ? $"Volume {volume} is being moved or restored. Wait for that: gantry operation ls"
+            : null;
 
     /// <summary>
     /// Returns how a node creates the volume for a restore, and whether the restored copy is the current one.

@@ -2,6 +2,7 @@ using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
+using Gantry.Model.Api;
 using Gantry.Model.Provisioning;
 using Gantry.Wire;
 
@@ -34,31 +35,13 @@ internal sealed class VolumeRoutes(
             )
             {
                 NeedsCurrentState = true,
-                Query = [("node", "Only remove the volume from this node (default: from all nodes).")],
+                Query =
+                [
+                    ("node", "Only remove the volume from this node (default: from all nodes)."),
+                    ("copies", "If true, also removes its kept and standby copies."),
+                ],
             },
-            async request =>
-            {
-                request.RejectPrecondition("A volume");
-                var (name, state) = (request.Http.GetRouteText("volume"), store.Current);
-                if (
-                    state.FindByName<ProvisionedResource>(ResourceKindNames.Get(ResourceKind.Volume).GetSubject(name))
-                        is not null
-                    && request.Http.GetQueryText("node") is null
-                )
-                    throw ApiProblemFactory.CreateVolumeIsShared(name);
-
-                var item = volumes.Find(state, name) ?? throw ApiProblemFactory.CreateFullNameNotFound("volume", name);
-                var node = request.Http.GetQueryText("node");
-                var nodes = VolumeLocator.ToRemove(state, name, node);
-                var removed = await removeVolume.RunAsync(
-                    name,
-                    nodes,
-                    isEverywhere: node is null,
-                    request.Context,
-                    request.Aborted
-                );
-                return item with { Nodes = removed, StaleNodes = [.. item.StaleNodes.Intersect(removed)] };
-            }
+            RemoveAsync
         );
         routes.MapRead(
             VolumeApi.GetDiskUsage,
@@ -113,5 +96,41 @@ internal sealed class VolumeRoutes(
             },
             backups.RestoreAsync
         );
+    }
+
+    private async Task<VolumeItem> RemoveAsync(MutatingApiRequest request)
+    {
+        request.RejectPrecondition("A volume");
+        var name = request.Http.GetRouteText("volume");
+        var node = request.Http.GetQueryText("node");
+        var state = store.Current;
+        var subject = ResourceKindNames.Get(ResourceKind.Volume).GetSubject(name);
+        if (node is null && state.FindByName<ProvisionedResource>(subject) is not null)
+            throw ApiProblemFactory.CreateVolumeIsShared(name);
+
+        var item = VolumeItemMapper.Find(state, name) ?? throw ApiProblemFactory.CreateFullNameNotFound("volume", name);
+        var copies = item.Copies.Select(copy => copy.Name).Where(copy => copy != name).Distinct().ToList();
+        var removesCopies = request.Http.GetQueryFlag("copies");
+        var nodes = VolumeLocator.ToRemove(state, name, node);
+        if (nodes.Count == 0 && state.FindVolume(name) is null && !removesCopies)
+            throw ApiProblemFactory.CreateRefused(
+                $"Only copies of volume {name} are left. To remove them: gantry volume rm {string.Join(' ', copies)}"
+            );
+
+        // All nodes are checked first, because a copy may be all that is left of a volume whose node is down.
+        var further = (removesCopies ? copies : []).ToDictionary(
+            copy => copy,
+            copy => VolumeLocator.ToRemove(state, copy, node)
+        );
+        var removed = await removeVolume.RunAsync(
+            name,
+            nodes,
+            isEverywhere: node is null,
+            request.Context,
+            request.Aborted
+        );
+        foreach (var (copy, holders) in further)
+            await removeVolume.RunAsync(copy, holders, isEverywhere: node is null, request.Context, request.Aborted);
+        return item with { Nodes = removed, StaleNodes = [.. item.StaleNodes.Intersect(removed)] };
     }
 }

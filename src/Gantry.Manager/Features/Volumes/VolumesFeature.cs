@@ -14,6 +14,7 @@ internal static class VolumesFeature
         services
             .AddSingleton<ChangeVolumeHomeOperation>()
             .AddSingleton<RemoveVolumeOperation>()
+            .AddSingleton<UseKeptCopyOperation>()
             .AddSingleton<VolumeBackupRelay>()
             .AddSingleton<VolumeCopyInspector>()
             .AddSingleton<VolumeContentReader>(provider =>

@@ -2,7 +2,6 @@ using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
-using Gantry.Model.Nodes;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
@@ -14,15 +13,24 @@ internal static class EmptyStartFinder
 {
     public static IEnumerable<SuspectedDanger> Find(DeclaredStack before, DeclaredStack after)
     {
-        var all = FindOnNodes(after.State).Concat(FindBackups(after)).Concat(FindDumps(after));
-        foreach (var copies in all.GroupBy(copy => copy.Volume))
+        var data = DataInventory.Read(after.State);
+        var dumps = FindDumps(after).ToLookup(dump => dump.Volume);
+        foreach (var volume in data.Volumes.Union(dumps.Select(group => group.Key)))
         {
             // A volume that was in use before is not new. If it has no data, a user has reset it.
-            var volume = copies.Key;
             if (before.Services.Any(service => Uses(service, volume)))
                 continue;
             var user = after.Services.FirstOrDefault(service => Uses(service, volume));
             if (user is null || !after.WouldCreate(volume))
+                continue;
+
+            List<Recovery> copies =
+            [
+                .. FindOnNodes(after.State, volume),
+                .. FindBackup(after, volume),
+                .. dumps[volume],
+            ];
+            if (copies.Count == 0)
                 continue;
 
             var advice = string.Join(' ', copies.Select(copy => copy.Advice));
@@ -39,7 +47,7 @@ internal static class EmptyStartFinder
 
     /// <summary>Says how to use the standby and kept copies of a volume, in one sentence for each kind.</summary>
     public static IEnumerable<string> DescribeCopies(Snapshot state, string volume) =>
-        FindOnNodes(state).Where(copy => copy.Volume == volume).Select(copy => copy.Advice);
+        FindOnNodes(state, volume).Select(copy => copy.Advice);
 
     /// <summary>Finds the services that would look for their database in another folder of the same volume.</summary>
     public static IEnumerable<SuspectedDanger> FindMovedDataFolders(DeclaredStack before, DeclaredStack after)
@@ -126,61 +134,40 @@ internal static class EmptyStartFinder
             );
     }
 
-    /// <summary>Returns the newest standby copy and the newest kept copy of each volume.</summary>
-    private static IEnumerable<DataCopy> FindOnNodes(Snapshot state)
+    /// <summary>Returns the newest standby copy and the newest kept copy of a volume.</summary>
+    private static IEnumerable<Recovery> FindOnNodes(Snapshot state, string volume)
     {
-        var newest = state
-            .Nodes.SelectMany(ListRenamedCopies)
-            .OrderByDescending(copy => copy.Name)
-            .DistinctBy(copy => (copy.Volume, copy.Kind));
-        foreach (var (node, name, volume, kind) in newest)
-            yield return new DataCopy(
-                volume,
-                node.FindMarker(name)?.Lineage ?? $"{node.Id}/{name}",
-                $"To use the {kind} copy on node {node.Name}, run 'gantry volume backup {name} FILE --node {node.Name}' and 'gantry volume restore {volume} FILE --node {node.Name}'."
-            );
-    }
-
-    private static IEnumerable<RenamedCopy> ListRenamedCopies(Node node)
-    {
-        foreach (var name in node.GetVolumeNames())
+        var renamed = DataInventory.Read(state).ListOnNodes(volume).Where(copy => copy.IsRenamed);
+        foreach (
+            var copy in renamed.OrderByDescending(copy => (copy.IsUsable, copy.Name)).DistinctBy(copy => copy.Kind)
+        )
         {
-            if (SetAsideVolumeName.FindOriginal(name) is { } original)
-            {
-                yield return new RenamedCopy(node, name, original, "kept");
-                continue;
-            }
-
-            var volume = name[..Math.Max(0, name.LastIndexOf('.'))];
-            if (VolumeStandby.GetName(volume) == name)
-                yield return new RenamedCopy(node, name, volume, "standby");
+            var (kind, node) = (copy.Kind == DataCopyKind.Kept ? "kept" : "standby", copy.Node!);
+            var advice = copy.IsUsable
+                ? $"To use the {kind} copy on node {node.Name}, run 'gantry volume use {volume} --copy {copy.Name} --node {node.Name}'."
+                : $"The {kind} copy {copy.Name} on node {node.Name} cannot be used. {copy.Problem}";
+            yield return new Recovery(volume, copy.Lineage ?? $"{node.Id}/{copy.Name}", advice);
         }
     }
 
-    private static IEnumerable<DataCopy> FindBackups(DeclaredStack stack)
+    private static IEnumerable<Recovery> FindBackup(DeclaredStack stack, string volume)
     {
-        var byVolume = stack
-            .State.GetAll<VolumeBackup>()
-            .SelectMany(backup => backup.Snapshots, (backup, snapshot) => (Backup: backup, Snapshot: snapshot))
-            .Where(part => part.Snapshot is { IsDump: false, Files: > 0 })
-            .GroupBy(part => part.Snapshot.Volume, part => part.Backup);
-        foreach (var backups in byVolume)
-        {
-            var volume = backups.Key;
-            var newest = backups.MaxBy(backup => backup.CreatedAt)!;
+        var data = DataInventory.Read(stack.State);
+        var copy = data.FindBestBackup(volume) ?? data.ListBackups(volume).FirstOrDefault(other => !other.IsEmpty);
+        if (copy?.Backup is not { } backup)
+            yield break;
 
-            // The whole backup would also replace the volumes that still exist.
-            var areAllGone = newest.Snapshots.All(part => stack.FindExisting(part.Volume) is []);
-            var target = areAllGone ? newest.Id : $"{volume} --at {newest.CreatedAt.AddSeconds(1).UtcDateTime:s}Z";
-            yield return new DataCopy(
-                volume,
-                newest.Id,
-                $"To use the backup of {newest.CreatedAt:u}, run 'gantry backup restore {target}'."
-            );
-        }
+        // The whole backup would also replace the volumes that still exist.
+        var areAllGone = backup.Snapshots.All(part => stack.FindExisting(part.Volume) is []);
+        var target = areAllGone ? backup.Id : $"{volume} --at {backup.CreatedAt.AddSeconds(1).UtcDateTime:s}Z";
+        var advice = copy.IsUsable
+            ? $"To use the backup of {backup.CreatedAt:u}, run 'gantry backup restore {target}'."
+            : $"The backup of {backup.CreatedAt:u} cannot be used. {copy.Problem}";
+        yield return new Recovery(volume, backup.Id, advice);
     }
 
-    private static IEnumerable<DataCopy> FindDumps(DeclaredStack stack)
+    // The inventory knows the dumps only of services that exist.
+    private static IEnumerable<Recovery> FindDumps(DeclaredStack stack)
     {
         var dumps = stack
             .State.GetAll<VolumeBackup>()
@@ -200,7 +187,7 @@ internal static class EmptyStartFinder
                 .ToList();
             if (volumes.Count == 0 || !volumes.TrueForAll(stack.WouldCreate))
                 continue;
-            yield return new DataCopy(
+            yield return new Recovery(
                 VolumeNameTemplate.Expand(volumes[0], slot: 1, node: null),
                 newest.Id,
                 $"To use the dump of {newest.CreatedAt:u}, start empty, and pipe 'gantry backup cat {newest.Id}' into the database's client."
@@ -208,10 +195,6 @@ internal static class EmptyStartFinder
         }
     }
 
-    private sealed record DataCopy(string Volume, string Id, string Advice);
-
-    /// <param name="Name">Its name on the node.</param>
-    /// <param name="Volume">The volume that it is a copy of.</param>
-    /// <param name="Kind">For display.</param>
-    private sealed record RenamedCopy(Node Node, string Name, string Volume, string Kind);
+    /// <param name="Id">Identifies the copy, for the name of the danger.</param>
+    private sealed record Recovery(string Volume, string Id, string Advice);
 }

@@ -1,5 +1,4 @@
 using Gantry.Manager.State;
-using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
@@ -18,25 +17,16 @@ internal static class KeptCopyRules
 {
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(7);
 
-    /// <summary>Returns the names of the node's volumes that are stale, or were set aside.</summary>
-    public static IEnumerable<string> FindAll(Snapshot state, Node node) =>
-        node
-            .VolumeCopies.Where(copy => copy.State == VolumeCopyState.Stale)
-            .Select(copy => copy.Name)
-            .Union((node.MadeVolumes ?? []).Select(volume => volume.Name).Where(name => IsSetAside(state, name)));
-
-    /// <returns>Null if the node has no such kept copy.</returns>
-    public static KeptCopyItem? Describe(Snapshot state, Node node, string name)
-    {
-        var marker = node.FindMarker(name);
-        if (
-            marker?.State != VolumeCopyState.Stale
-            && !(IsSetAside(state, name) && node.GetVolumeNames().Contains(name))
-        )
-            return null;
-        var isOtherLineage = FindOriginal(state, name)?.HasOtherLineage(marker?.Lineage) is true;
-        return new KeptCopyItem(node.Name, marker?.Kept?.Bytes, isOtherLineage, FindExpiry(state, node, name));
-    }
+    /// <summary>Returns the stale and kept copies of a node, once it knows them as such.</summary>
+    public static IEnumerable<DataCopy> FindAll(Snapshot state, Node node) =>
+        DataInventory
+            .Read(state)
+            .OnNodes.Where(copy => copy.Node!.Id == node.Id)
+            .Where(copy =>
+                copy.Kind == DataCopyKind.Kept
+                    ? !node.ForeignVolumes.Contains(copy.Name)
+                    : node.FindMarker(copy.Name)?.State == VolumeCopyState.Stale
+            );
 
     /// <returns>The earliest time at which the copy is deleted; null if only a user may delete it.</returns>
     public static DateTimeOffset? FindExpiry(Snapshot state, Node node, string name) =>
@@ -58,9 +48,6 @@ internal static class KeptCopyRules
             && volume.Move is not { IsActive: true }
             && VolumeProblem.Find(state, volume) is null;
     }
-
-    private static bool IsSetAside(Snapshot state, string name) =>
-        SetAsideVolumeName.FindOriginal(name) is not null && state.FindVolume(name) is null;
 
     private static Volume? FindOriginal(Snapshot state, string name) =>
         state.FindVolume(name) ?? state.FindVolume(SetAsideVolumeName.FindOriginal(name) ?? name);

@@ -136,18 +136,29 @@ internal sealed record VolumeProblem(string Reason, string? Fix)
         return null;
     }
 
-    private static string FormatRecovery(Snapshot state, Volume volume, string restoreOn)
+    private static string DescribeOtherCopies(Snapshot state, Volume volume)
     {
         var copies = state
             .FindCopies(volume.Name)
-            .Where(c =>
+            .FindAll(c =>
                 c.Marker?.State != VolumeCopyState.Incomplete && (volume.FindHome(c.Node.Id) is null || !c.IsUsable)
-            )
-            .ToList();
-        var use =
-            copies.Count == 0
-                ? ""
-                : $" Or use the copy on {string.Join(" or ", copies.Select(copy => copy.Describe(volume)))}: gantry volume use {volume.Name} --node {copies[0].Node.Name}.";
+            );
+        if (copies.Count > 0)
+            return $" Or use the copy on {string.Join(" or ", copies.Select(copy => copy.Describe(volume)))}: gantry volume use {volume.Name} --node {copies[0].Node.Name}.";
+
+        var kept = DataInventory
+            .Read(state)
+            .ListOnNodes(volume.Name)
+            .Where(copy => copy is { Kind: DataCopyKind.Kept, IsUsable: true })
+            .MaxBy(copy => copy.At);
+        return kept is null
+            ? ""
+            : $" Or use the copy that was kept at {kept.At:u}: gantry volume use {volume.Name} --copy {kept.Name} --node {kept.Node!.Name}.";
+    }
+
+    private static string FormatRecovery(Snapshot state, Volume volume, string restoreOn)
+    {
+        var use = DescribeOtherCopies(state, volume);
 
         // The store does not know of a move that happened after its backup.
         var absent = state.Settings.Restore is null

@@ -127,26 +127,17 @@ internal static class VolumeQueries
             state.Find(node)?.FindMarker(volume)?.State == VolumeCopyState.Incomplete;
 
         /// <summary>Returns the standby and set-aside copies of a stack's volume on ready nodes, as records that are not stored.</summary>
-        public IEnumerable<Volume> FindRenamedCopies(Volume volume)
-        {
-            var found = new List<(string Name, NodeId Node)>();
-            foreach (var node in state.Nodes.Where(node => node.State == NodeState.Ready))
-            {
-                foreach (var copy in node.MadeVolumes ?? [])
-                {
-                    if (copy.Stack != volume.Stack || state.FindVolume(copy.Name) is not null)
-                        continue;
-                    var original = copy.Labels.GetValueOrDefault(VolumeStandby.Label)
-                        ?? SetAsideVolumeName.FindOriginal(copy.Name);
-                    if (original == volume.Name)
-                        found.Add((copy.Name, node.Id));
-                }
-            }
-
-            return found
-                .GroupBy(copy => copy.Name, copy => copy.Node)
+        public IEnumerable<Volume> FindRenamedCopies(Volume volume) =>
+            DataInventory
+                .Read(state)
+                .ListOnNodes(volume.Name)
+                .Where(copy => copy is { IsRenamed: true, Node.State: NodeState.Ready })
+                .Where(copy => state.FindVolume(copy.Name) is null)
+                .Where(copy =>
+                    copy.Node!.MadeVolumes?.Any(made => (made.Name, made.Stack) == (copy.Name, volume.Stack)) is true
+                )
+                .GroupBy(copy => copy.Name, copy => copy.Node!.Id)
                 .Select(holders => new Volume(volume.Stack, new VolumeSpec(holders.Key), [.. holders]));
-        }
 
         /// <summary>Returns the volumes that move together.</summary>
         public List<Volume> FindMoving(string moveId) => [.. state.Volumes.Where(v => v.Move?.Id == moveId)];

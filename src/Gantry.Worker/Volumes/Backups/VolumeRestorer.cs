@@ -3,7 +3,6 @@ using Gantry.Host.Processes;
 using Gantry.Host.Restic;
 using Gantry.Model.Volumes;
 using Gantry.Wire;
-using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes.Files;
 
@@ -19,6 +18,7 @@ internal sealed class VolumeRestorer(
 {
     private readonly NodeVolumeProvisioner _volumes = context.Volumes;
     private readonly StaleCopyPreserver _preserver = new(context.Volumes, time);
+    private readonly VolumeInstaller _installer = new(context.Volumes, context.VolumeContents, time);
     private readonly List<string?> _notes = [];
 
     /// <returns>Notes for the user.</returns>
@@ -38,7 +38,7 @@ internal sealed class VolumeRestorer(
                 if (command.Path is { } path && await _volumes.FindAsync(command.Specs[0].Name, ct) is not null)
                     await InstallEntryAsync(command.Specs[0], restored[0], path, ct);
                 else
-                    await InstallAsync(restored, ct);
+                    _notes.AddRange(await _installer.InstallAsync(command.Specs, restored, mustBePlain: false, ct));
             }
             finally
             {
@@ -48,9 +48,6 @@ internal sealed class VolumeRestorer(
 
             return [.. _notes.OfType<string>()];
         });
-
-    // A copy loses its generation before its files change.
-    private static bool IsUnchanged(VolumeDetails volume) => VolumeFolder.Find(volume)?.ReadMarker()?.Generation > 0;
 
     // restic takes patterns.
     private static string Escape(string path) =>
@@ -81,7 +78,8 @@ internal sealed class VolumeRestorer(
                 return restic.OnProgress(progress);
             },
         };
-        string[] only = command.Path is { } path ? [$"--include=/{ResticClient.DataFolder}/{Escape(path)}"] : [];
+        var paths = command.Path is { } path ? DatabaseJournals.List(path).Prepend(path) : [];
+        string[] only = [.. paths.Select(included => $"--include=/{ResticClient.DataFolder}/{Escape(included)}")];
         await guarded.RestoreAsync(snapshot, folder, only, ct);
 
         // restic succeeds if nothing matches.
@@ -93,76 +91,20 @@ internal sealed class VolumeRestorer(
         return data;
     }
 
-    private async Task InstallAsync(List<string> restored, CancellationToken ct)
-    {
-        var existing = await Task.WhenAll(command.Specs.Select(spec => _volumes.FindAsync(spec.Name, ct)));
-        var release = await new VolumeRestoreGuard(_volumes, time).StopTasksAsync(
-            [.. existing.OfType<VolumeDetails>()],
-            ct
-        );
-
-        // The tasks wait from here on, so the rest goes on even if the manager is lost.
-        var installed = new List<VolumeDetails>();
-        try
-        {
-            foreach (var (spec, found, folder) in command.Specs.Zip(existing, restored))
-            {
-                installed.Add(found ?? await _volumes.CreateAsync(spec, mustBePlain: false, CancellationToken.None));
-                _notes.Add(await ReplaceAsync(installed[^1], spec, folder, CancellationToken.None));
-                Failpoint.Hit("restore.replaced");
-            }
-        }
-        catch when (existing.OfType<VolumeDetails>().All(IsUnchanged))
-        {
-            release();
-            throw;
-        }
-
-        foreach (var (spec, volume) in command.Specs.Zip(installed))
-            _volumes.Markers.Write(volume, marker => VolumeCopyRules.GetRestoredMarker(spec, marker));
-    }
-
-    private async Task<string?> ReplaceAsync(VolumeDetails volume, VolumeSpec spec, string folder, CancellationToken ct)
-    {
-        if (VolumeFolder.Find(volume) is { HasPlainData: true } plain)
-        {
-            var note = await _preserver.ReplaceAsync(volume, spec.Stack, folder, ct);
-            new ProjectVolume(plain).MarkRestored();
-            return note;
-        }
-
-        var archiver = context.VolumeContents;
-        var aside = await _preserver.CreateAsideAsync(
-            volume.Name,
-            spec.Stack,
-            VolumeFolder.Find(volume)?.ReadMarker()?.Lineage,
-            ct
-        );
-        await archiver.ReadAsync(volume, tar => archiver.WriteAsync(aside, tar, write => write(), ct), ct);
-        _volumes.Markers.Write(volume, _ => new VolumeCopy(volume.Name, 0, VolumeCopyState.Incomplete));
-        using var root = FolderHandle.Open(folder);
-        await FolderTarWriter.PipeAsync(root, tar => archiver.WriteAsync(volume, tar, write => write(), ct), ct);
-        return StaleCopyPreserver.Describe(volume.Name, aside);
-    }
-
     // Containers may go on using the volume, so no path in it can be trusted.
     private async Task InstallEntryAsync(VolumeSpec spec, string restored, string path, CancellationToken ct)
     {
-        // An attempt that was killed while the tasks stopped has left its mark. A copy loses its lineage before its files change.
-        if (
-            await _volumes.FindAsync(spec.Name, ct) is { } found
-            && VolumeFolder.Find(found)?.ReadMarker() is { State: VolumeCopyState.Incomplete, Lineage: not null } marker
-            && marker.Generation == spec.Home?.Generation
-        )
-            _volumes.Markers.Write(found, _ => marker with { State = VolumeCopyState.Current });
-
+        await RemoveStopMarkAsync(spec, ct);
         var details = await _volumes.GetCurrentAsync(spec.Name, ct);
         var names = FileEntry.ToRawName(path).Split('/');
         using var from = FolderHandle.Open(restored);
         using var to = VolumeFolder.GetPlain(details).OpenData();
 
         // A program that has the old file open or mounted would go on writing to that one.
-        var release = Contains(to, names)
+        var release = DatabaseJournals
+            .List(names[^1])
+            .Append(names[^1])
+            .Any(name => Contains(to, [.. names[..^1], name]))
             ? await new VolumeRestoreGuard(_volumes, time).StopTasksAsync([details], ct)
             : null;
         try
@@ -185,15 +127,44 @@ internal sealed class VolumeRestorer(
                 return;
             }
 
-            if (target.FindStatus(names[0]) is not null)
-            {
-                var aside = await _preserver.CreateAsideAsync(spec.Name, spec.Stack, lineage: null, ct);
-                using var kept = VolumeFolder.GetPlain(aside).OpenData();
-                Move(target, kept, names[0]);
-                _notes.Add(StaleCopyPreserver.Describe($"/{path}", aside));
-            }
-
-            Move(source, target, names[0]);
+            // A database would apply a newer journal to the older file. The journals go first, so that no crash leaves them for it.
+            var isFile = innerSource is null;
+            List<string> entries = [.. isFile ? DatabaseJournals.List(names[0]) : [], names[0]];
+            await SetAsideAsync(spec, target, entries.FindAll(name => target.FindStatus(name) is not null), path, ct);
+            foreach (var name in entries.Where(name => source.FindStatus(name) is not null))
+                Move(source, target, name);
         }
+    }
+
+    // An attempt that was killed while the tasks stopped has left its mark. A copy loses its lineage before its files change.
+    private async Task RemoveStopMarkAsync(VolumeSpec spec, CancellationToken ct)
+    {
+        if (await _volumes.FindAsync(spec.Name, ct) is not { } found)
+            return;
+        var marker = VolumeFolder.Find(found)?.ReadMarker();
+        if (
+            marker is { State: VolumeCopyState.Incomplete, Lineage: not null }
+            && marker.Generation == spec.Home?.Generation
+        )
+            _volumes.Markers.Write(found, _ => marker with { State = VolumeCopyState.Current });
+    }
+
+    private async Task SetAsideAsync(
+        VolumeSpec spec,
+        FolderHandle folder,
+        List<string> names,
+        string path,
+        CancellationToken ct
+    )
+    {
+        if (names.Count == 0)
+            return;
+        var aside = await _preserver.CreateAsideAsync(spec.Name, spec.Stack, lineage: null, ct);
+        _volumes.Markers.Write(aside, marker => marker! with { IsPartial = true });
+        using var kept = VolumeFolder.GetPlain(aside).OpenData();
+        names.ForEach(name => Move(folder, kept, name));
+        _notes.Add(
+            $"The replaced /{path} is kept as volume {aside.Name}. Remove it with: gantry volume rm {aside.Name}"
+        );
     }
 }

@@ -29,7 +29,7 @@ internal sealed class StandbyTarget(NodeVolumeProvisioner volumes, TimeProvider 
                         ct
                     );
                     notes.Add(
-                        $"The standby copy of {spec.Name} may have data that its home lacks, so it is kept as volume {aside.Name}. Export it with 'gantry volume backup', or remove it with 'gantry volume rm'."
+                        $"The standby copy of {spec.Name} may have data that its home lacks, so it is kept as the copy {aside.Name}. Use it with 'gantry volume use {spec.Name} --copy {aside.Name}', or remove it with 'gantry volume rm {aside.Name}'."
                     );
                     return VolumeFolder.GetPlain(aside);
                 });

@@ -7,30 +7,22 @@ namespace Gantry.UnitTests.Worker.Volumes;
 public sealed class VolumeCopyRulesTests
 {
     [Theory]
-    [InlineData("new 2", null, "current 2", false)]
-    [InlineData("new 2", "current 1", "current 2", false)]
-    [InlineData("new 2", "current 3", "current 3", true)]
-    [InlineData("new 2", "stale 1", "stale 1", true)]
-    [InlineData("chosen 2", "stale 1", "current 2", false)]
-    [InlineData("chosen 2", "incomplete 1", "incomplete 1", false)]
-    [InlineData("confirmed 2", "current 2", "current 2", false)]
-    [InlineData("confirmed 2", "current 1", "current 1", true)]
-    [InlineData("confirmed 2", "stale 2", "stale 2", true)]
-    [InlineData("stale 2", "current 2", "stale 2", true)]
-    [InlineData("stale 2", "current 3", "current 3", true)]
-    [InlineData("stale 2", "incomplete 1", "incomplete 1", false)]
-    [InlineData("none", "current 1", "current 1", false)]
-    [InlineData("none", "stale 1", "stale 1", true)]
-    public void A_copy_becomes_current_only_as_assigned_and_a_restore_preserves_all_others(
-        string assigned,
-        string? marker,
-        string next,
-        bool isPreserved
-    )
-    {
+    [InlineData("new 2", null, "current 2")]
+    [InlineData("new 2", "current 1", "current 2")]
+    [InlineData("new 2", "current 3", "current 3")]
+    [InlineData("new 2", "stale 1", "stale 1")]
+    [InlineData("chosen 2", "stale 1", "current 2")]
+    [InlineData("chosen 2", "incomplete 1", "incomplete 1")]
+    [InlineData("confirmed 2", "current 2", "current 2")]
+    [InlineData("confirmed 2", "current 1", "current 1")]
+    [InlineData("confirmed 2", "stale 2", "stale 2")]
+    [InlineData("stale 2", "current 2", "stale 2")]
+    [InlineData("stale 2", "current 3", "current 3")]
+    [InlineData("stale 2", "incomplete 1", "incomplete 1")]
+    [InlineData("none", "current 1", "current 1")]
+    [InlineData("none", "stale 1", "stale 1")]
+    public void A_copy_becomes_current_only_as_assigned(string assigned, string? marker, string next) =>
         Assert.Equal(next, Format(VolumeCopyRules.GetNextMarker(ParseSpec(assigned), ParseMarker(marker))));
-        Assert.Equal(isPreserved, VolumeCopyRules.MustPreserve(ParseSpec(assigned), ParseMarker(marker)));
-    }
 
     [Theory]
     [InlineData("confirmed 2", "current 2")]

@@ -16,13 +16,10 @@ public sealed class VolumeRestoreGuardTests
     /// <param name="state">That of the copy; null if it has no marker.</param>
     /// <param name="minutes">How long the task takes to stop.</param>
     [Theory]
-    [InlineData(true, VolumeCopyState.Current, 9, false)]
-    [InlineData(true, VolumeCopyState.Current, 10, true)]
-    [InlineData(false, VolumeCopyState.Current, 1, true)]
-    [InlineData(true, VolumeCopyState.Stale, 1, true)]
-    [InlineData(true, null, 1, true)]
+    [InlineData(VolumeCopyState.Current, 9, false)]
+    [InlineData(VolumeCopyState.Current, 10, true)]
+    [InlineData(null, 1, true)]
     public async Task A_restore_waits_only_for_a_task_that_it_may_stop_and_that_stops_in_time(
-        bool stopsTasks,
         VolumeCopyState? state,
         int minutes,
         bool isRefused
@@ -37,12 +34,7 @@ public sealed class VolumeRestoreGuardTests
         var container = await StartTaskAsync(worker);
         var timers = worker.Time.Waiting;
 
-        var preparing = new VolumeRestoreGuard(worker.Node.Volumes, worker.Time).PrepareAsync(
-            volume,
-            new(Name),
-            stopsTasks,
-            Ct
-        );
+        var preparing = new VolumeRestoreGuard(worker.Node.Volumes, worker.Time).StopTasksAsync([volume], Ct);
         await WaitUntilIdleAsync();
         worker.Time.Pause(TimeSpan.FromMinutes(minutes));
         await WaitUntilIdleAsync();

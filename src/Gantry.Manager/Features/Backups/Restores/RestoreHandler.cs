@@ -35,20 +35,6 @@ internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspec
         );
     }
 
-    /// <summary>Whether a restore or a failover of the volume is under way.</summary>
-    public static bool IsRestoring(Snapshot state, string volume) =>
-        state
-            .GetAll<NodeOperation>()
-            .Where(operation => operation.IsActive)
-            .SelectMany(operation => operation.Restore?.Volumes ?? operation.Failover?.Volumes ?? [])
-            .Contains(volume);
-
-    /// <returns>Why a restore or a failover of the volume must wait; null if it can start.</returns>
-    public static string? FindConflict(Snapshot state, string volume) =>
-        state.FindVolume(volume)?.Move is { IsActive: true } || IsRestoring(state, volume)
-            ? $"Volume {volume} is being moved or restored. Wait for that: gantry operation ls"
-            : null;
-
     public bool CanRun(NodeOperationType type) => type == NodeOperationType.RestoreVolumes;
 
     public async Task RunAsync(NodeOperationAttempt attempt, CancellationToken ct)
@@ -80,13 +66,13 @@ internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspec
                 var origin = state.FindBackup(input.Backup) is { IsPerNode: true } backup
                     ? state.FindNode(backup.Node)
                     : null;
-                foreach (
-                    var name in names.Where(name =>
-                        state.FindVolume(name) is { Homes: [_, ..] } v && v.FindHome(node) is null
-                    )
-                )
+                var whole = input.Path is null ? input.Backup : null;
+                foreach (var name in names)
                 {
-                    if (VolumeHomeOperations.Use(change, name, state.Find(node)!, origin) is { } problem)
+                    if (
+                        VolumeHomeOperations.CompleteRestore(change, name, state.Find(node)!, origin, whole) is
+                        { } problem
+                    )
                         throw new NodeOperationException(problem) { IsTransient = true };
                 }
 

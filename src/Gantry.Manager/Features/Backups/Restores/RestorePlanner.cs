@@ -172,7 +172,7 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
     private static string? FindReplacementProblem(Snapshot state, string name, Node node, string? path, bool isAlone)
     {
         var volume = state.FindVolume(name);
-        if (RestoreHandler.FindConflict(state, name) is { } conflict)
+        if (VolumeLocator.FindConflict(state, name) is { } conflict)
             return conflict;
         if (path is not null)
             return volume?.FindHome(node.Id) is { } home && !VolumeHomeOperations.IsLost(state, volume, home)

@@ -186,6 +186,9 @@ internal sealed class VolumeBackupRoutes(
             );
         if (!repositories.CanOpen(record) && state.FindMember(record.Manager!.Value) is not null)
             throw ApiProblemFactory.CreateRefused(RepositoryProvider.DescribeOtherManager(state, record));
+        var copies = DataInventory.Read(state).ListParts(backup);
+        if (DataLoss.Find(state, copies).FirstOrDefault() is { } loss)
+            throw ApiProblemFactory.CreateRefused(loss.DescribeLastCopy());
         if (request.IsDryRun)
             return BackupItemMapper.ToItem(state, backup);
 

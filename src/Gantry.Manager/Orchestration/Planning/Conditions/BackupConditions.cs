@@ -158,7 +158,7 @@ internal static class BackupConditions
         var isFirstSyncLate = hasFailed || service.UpdatedAt + MaxSyncDuration < now;
         foreach (var volume in state.GetUses(service).Select(use => use.Volume).Where(volume => volume.Homes.Count > 0))
         {
-            var syncedAt = state.FindStandbyTime(volume);
+            var syncedAt = DataInventory.Read(state).FindStandbyTime(volume.Name);
             var isBehind = syncedAt is null ? isFirstSyncLate : syncedAt + maxAge < now;
             if (!isBehind)
                 continue;

@@ -169,13 +169,11 @@ internal static class NodeConditions
 
     private static string DescribeKeptCopies(Snapshot state, Node node)
     {
-        var largest = (
-            from name in KeptCopyRules.FindAll(state, node)
-            let bytes = node.FindMarker(name)?.Kept?.Bytes
-            orderby bytes descending
-            select bytes is null ? name : $"{name} ({ByteSizeFormatter.Format(bytes.Value)})"
-        )
+        var largest = KeptCopyRules
+            .FindAll(state, node)
+            .OrderByDescending(copy => copy.Bytes)
             .Take(3)
+            .Select(copy => copy.Bytes is { } bytes ? $"{copy.Name} ({ByteSizeFormatter.Format(bytes)})" : copy.Name)
             .ToList();
         return largest is []
             ? ""

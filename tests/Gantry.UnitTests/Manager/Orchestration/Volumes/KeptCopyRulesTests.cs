@@ -98,8 +98,7 @@ public sealed class KeptCopyRulesTests
             sample.Put(SampleObjects.Volume(name));
         var holder = sample.State.Find(sample["two"])!;
 
-        Assert.Equal(isKept, KeptCopyRules.FindAll(sample.State, holder).Contains(name));
-        Assert.Equal(isKept, KeptCopyRules.Describe(sample.State, holder, name) is not null);
+        Assert.Equal(isKept, KeptCopyRules.FindAll(sample.State, holder).Any(copy => copy.Name == name));
     }
 
     private static Volume GetVolume(SampleState sample) => sample.State.FindVolume(Name)!;
