@@ -1,4 +1,5 @@
 using Gantry.Manager.Orchestration.Dangers;
+using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Volumes;
@@ -58,6 +59,7 @@ internal sealed class DangerGuard(RequestContext call, IReadOnlyList<VolumeDiskU
             return new StackChangeOutcome.Dangerous { Dangers = open };
         }
 
+        StoreAccepted(tx, stack);
         foreach (var danger in dangers.Except(open))
             context.RecordEvent(
                 EventType.StackDangerAccepted,
@@ -65,6 +67,15 @@ internal sealed class DangerGuard(RequestContext call, IReadOnlyList<VolumeDiskU
                 stack
             );
         return outcome.WithWarnings([new(WarningGroup.Dangers, dangers.ConvertAll(Describe))]) with { Dangers = open };
+    }
+
+    // The release meets some dangers only later.
+    private void StoreAccepted(Transaction tx, string name)
+    {
+        if (call.AcceptedDangers.Count == 0 || tx.State.FindStack(name) is not { } stack)
+            return;
+        if (stack.Revision != stack.AppliedRevision && tx.State.FindStackRevision(name, stack.Revision) is { } revision)
+            tx.Put(revision with { AcceptedDangers = call.AcceptedDangers });
     }
 
     private bool IsAccepted(Danger danger) =>

@@ -18,7 +18,7 @@ internal static class StackChangeExtensions
         string? message
     )
     {
-        context.Tx.Put(revision);
+        context.Tx.Put(revision with { AcceptedDangers = null });
         context.Tx.Put(
             stack with
             {

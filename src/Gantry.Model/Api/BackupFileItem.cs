@@ -24,6 +24,8 @@ public sealed record BackupFileItem(string Name, string Location, long Bytes, Da
             yield return "pinned";
         if (Backup is { PrecedesShrink: true })
             yield return "last before shrinking";
+        if (Backup?.GetUpgradeHold() is { } end)
+            yield return $"before upgrade, until {end:yyyy-MM-dd}";
         if (Backup is { Lineages: null })
             yield return "unknown lineage";
         if (IsOtherLineage)

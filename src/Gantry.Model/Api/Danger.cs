@@ -1,8 +1,8 @@
 namespace Gantry.Model.Api;
 
 /// <summary>A risk to data, for which a change is refused unless it is accepted by name. See docs/dangers.md.</summary>
-/// <param name="Kind"><c>second-writer</c>, <c>empty-start</c>, <c>abandoned-data</c> or <c>lost-variables</c>.</param>
-/// <param name="Subject">A volume or a host folder; the stack, if it would lose all its services or its variables.</param>
+/// <param name="Kind"><c>second-writer</c>, <c>empty-start</c>, <c>abandoned-data</c>, <c>lost-variables</c> or <c>no-backup</c>.</param>
+/// <param name="Subject">A volume, a host folder or a service; the stack, if it would lose all its services or its variables.</param>
 /// <param name="Name">What accepts it, in the query parameter <c>accept</c>. Other data in the same volume gets another name.</param>
 /// <param name="Message">What would happen, and how to avoid it.</param>
 public sealed record Danger(string Kind, string Subject, string Name, string Message)
@@ -11,6 +11,7 @@ public sealed record Danger(string Kind, string Subject, string Name, string Mes
     public const string EmptyStart = "empty-start";
     public const string AbandonedData = "abandoned-data";
     public const string LostVariables = "lost-variables";
+    public const string NoBackup = "no-backup";
 
     public const string AcceptParameter = "accept";
 

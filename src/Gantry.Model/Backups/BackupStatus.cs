@@ -22,6 +22,12 @@ public sealed record BackupStatus(string Name)
     /// <summary>Whether the backups of the last attempt are pinned.</summary>
     public bool PinsBackups { get; init; }
 
+    /// <summary>The value of <see cref="Requests"/> after the last request from a release.</summary>
+    public int UpgradeRequest { get; init; }
+
+    /// <summary>Whether a release waits for the backups of the last attempt.</summary>
+    public bool PrecedesUpgrade { get; init; }
+
     /// <summary>The value of <see cref="Requests"/> after the last request that was for its whole stack.</summary>
     public int StackRequest { get; init; }
 

@@ -17,6 +17,9 @@ public static class SnapshotTag
     /// <summary>See <see cref="VolumeBackup.IsOfStackMoment"/>.</summary>
     public const string StackMoment = "stack-moment";
 
+    /// <summary>See <see cref="VolumeBackup.PrecedesUpgrade"/>.</summary>
+    public const string BeforeUpgrade = "before-upgrade";
+
     /// <summary>Read from a volume that seemed idle. If its backup has a volume without this tag, it is a draft.</summary>
     public const string Idle = "idle";
 

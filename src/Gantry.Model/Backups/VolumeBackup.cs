@@ -47,6 +47,9 @@ public sealed record VolumeBackup(
     /// <summary>The next backup was much smaller. This one stays until an operator accepts that.</summary>
     public bool PrecedesShrink { get; init; }
 
+    /// <summary>A release made it before it gave the service another image.</summary>
+    public bool PrecedesUpgrade { get; init; }
+
     /// <summary>The retention under which it was made; null if that is unknown.</summary>
     public RetentionTerm? Term { get; init; }
 
@@ -56,6 +59,9 @@ public sealed record VolumeBackup(
     /// <summary>Whether a volume is known to have had other data in the other backup.</summary>
     public bool HasOtherLineage(VolumeBackup other) =>
         Lineages?.Any(own => other.Lineages?.GetValueOrDefault(own.Key) is { } lineage && lineage != own.Value) is true;
+
+    /// <summary>Returns until when it is kept, whatever its retention says; null unless it precedes an upgrade.</summary>
+    public DateTimeOffset? GetUpgradeHold() => PrecedesUpgrade ? CreatedAt.AddDays(7) : null;
 
     public BackupPlanId GetPlanId() => BackupPlanId.Parse(Service);
 

@@ -70,6 +70,10 @@ public sealed record Stack(
     /// <summary>Set by each deploy that changes the stack.</summary>
     public StackOrigin Origin { get; init; }
 
+    /// <summary>What the newest revision waits for before it is applied; null if it waits for nothing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UpgradeBackup? UpgradeBackup { get; init; }
+
     /// <summary>Stopped by <c>stack stop</c>; a deploy starts it again.</summary>
     public bool IsStopped { get; init; }
 

@@ -44,6 +44,10 @@ public sealed record StackRevision(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPartial { get; init; }
 
+    /// <summary>The names of the dangers that its deploy has accepted, for those that only its release meets. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? AcceptedDangers { get; init; }
+
     byte[] IEncryptedObject.Ciphertext => Bundle;
 
     string IEncryptedObject.Description => $"the files of revision {Number} of stack {Stack}";

@@ -30,6 +30,7 @@ internal sealed partial class BackupLoop(
 
     protected override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
     {
+        state = await FollowUpgradesAsync(state, ct);
         var (now, wait) = (Time.GetUtcNow(), MaxInterval);
         var plans = handlers
             .SelectMany(handler => handler.FindPlans(state), (handler, plan) => (handler, plan))
@@ -52,6 +53,15 @@ internal sealed partial class BackupLoop(
 
         await ForgetObsoleteAsync(state, plans.Select(pair => pair.plan.Id).Concat(ListFailedChecks(state)), ct);
         return wait > MinInterval ? wait - MinInterval : TimeSpan.Zero;
+    }
+
+    /// <returns>The state with the backups that releases have requested.</returns>
+    private async Task<Snapshot> FollowUpgradesAsync(Snapshot state, CancellationToken ct)
+    {
+        if (!state.Stacks.Any(stack => stack.UpgradeBackup is { EndedAt: null }))
+            return state;
+        await Store.UpdateAsync(tx => UpgradeBackupRequests.Advance(tx, clock.GetUtcNow()), ct);
+        return Store.Current;
     }
 
     // A repository on another manager has no plan now, and is still damaged.
@@ -154,6 +164,7 @@ internal sealed partial class BackupLoop(
                 BackupTime = plan.GetBackupTime(now),
                 StartedRequests = plan.Status.Requests,
                 PinsBackups = plan.Status.PinnedRequest > plan.Status.StartedRequests,
+                PrecedesUpgrade = plan.Status.UpgradeRequest > plan.Status.StartedRequests,
                 KeyState = plan.KeyState,
                 SeenRestoreAt = plan.RestoredAt ?? plan.Status.SeenRestoreAt,
             }

@@ -153,6 +153,7 @@ internal sealed class VolumeBackupHandler(
             Revision = plan.Service!.Revision,
             IsPerNode = sources.Exists(source => source.Folder != source.Volume),
             IsPinned = plan.Status.PinsBackups,
+            PrecedesUpgrade = plan.Status.PrecedesUpgrade,
             Hostname = sources
                 .SelectMany(source => source.GetOrigins(state))
                 .Select(volume => state.FindVolume(volume)?.Hostname)

@@ -4,6 +4,7 @@ using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.RegistryLogins;
 using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
@@ -76,7 +77,8 @@ internal sealed class UpdateServiceOperation(
             context.ScaleSidecars(
                 context.Tx.PutRevised(next with { HaltedRevision = null, HaltReason = null }, context.Now)
             );
-            return context.RecordChange(
+            var upgrade = DatabaseUpgrade.Find(state, service.Stack, next.Spec);
+            var outcome = context.RecordChange(
                 service,
                 DeploymentTrigger.Update,
                 EventType.ServiceUpdated,
@@ -91,7 +93,29 @@ internal sealed class UpdateServiceOperation(
                     ),
                 ],
             };
+            return upgrade is null
+                ? outcome
+                : AddUpgrade((StackChangeOutcome.DeploymentStarted)outcome, upgrade, context.Now);
         });
+
+    // Only a release can wait for a backup.
+    private static StackChangeOutcome.DeploymentStarted AddUpgrade(
+        StackChangeOutcome.DeploymentStarted outcome,
+        DatabaseUpgrade upgrade,
+        DateTimeOffset now
+    )
+    {
+        if (upgrade.Describe() is { } warning)
+            return outcome with { Warnings = [.. outcome.Warnings, warning] };
+        if (upgrade.HasRecentBackup(now))
+            return outcome;
+
+        var name = upgrade.Service.FullName;
+        var message =
+            $"{name} would get image {upgrade.Next.Container.Image} without a backup from just before. "
+            + $"Deploy that image in the compose file, or first run 'gantry backup run {name}'.";
+        return outcome with { Suspects = [upgrade.ToDanger(message)] };
+    }
 
     // The image and the environment control what a container does with its access to the node.
     private static StackChangeOutcome.Forbidden? CheckAccess(

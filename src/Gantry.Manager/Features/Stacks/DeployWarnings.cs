@@ -62,12 +62,23 @@ internal static class DeployWarnings
         DateTimeOffset now
     ) =>
         [
+            new("database_upgrade", [.. DescribeUpgrades(before.State, spec, request)]),
             new("certificate_failed", [.. CertificateRetryDeployHook.FindWarnings(after.State, spec, now)]),
             new("update_waits", [.. DisruptionBudget.FindWarnings(before.State, spec)]),
             new("shared_by_replicas", [.. SecondWriterFinder.DescribeReplicas(after)]),
             new("registry_limit", [.. DockerHubLimitCheck.FindNotes(after, request.Logins)]),
             .. request.Notes,
         ];
+
+    private static IEnumerable<string> DescribeUpgrades(
+        Snapshot state,
+        StackSpec stack,
+        PreparedStackDeployment request
+    ) =>
+        stack
+            .Services.ExceptBy(request.KeptServices, service => service.Name)
+            .Select(service => DatabaseUpgrade.Find(state, stack.Name, service)?.Describe())
+            .OfType<string>();
 
     // A deploy replaces the volume of a relative mount with project files only if it has no data, or on request.
     private static bool NeedsWarning(VolumeSwitch change) =>

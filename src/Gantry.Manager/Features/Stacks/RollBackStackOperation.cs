@@ -199,7 +199,9 @@ internal sealed class RollBackStackOperation(
             var service = state.FindService(target.Name, spec.Name);
             if (service is not { IsRemoved: false, Spec.Mode.IsJob: false })
                 continue;
-            if (WritableStorage.FindUpgraded(spec.Container, service) is { } storage)
+            if (DatabaseUpgrade.Find(state, target.Name, spec)?.DescribeDowngrade() is { } downgrade)
+                yield return downgrade;
+            else if (WritableStorage.FindUpgraded(spec.Container, service) is { } storage)
                 yield return $"{service.FullName} returns to image {spec.Container.Image}, which may not be able to read what the "
                     + $"newer image wrote to {storage}.";
         }

@@ -14,6 +14,7 @@ namespace Gantry.Manager.Orchestration.Volumes;
 /// <item>A backup displaces only those that it supersedes, in the same repository. A pinned one displaces none.</item>
 /// <item>A backup of an empty volume never displaces one in which that volume has files.</item>
 /// <item>The newest backup that has passed a drill is kept, whatever the policy says.</item>
+/// <item>The backup from before an upgrade is kept for a week, and does not count meanwhile.</item>
 /// <item>A backup is kept if any one rule of the policy keeps it.</item>
 /// <item>A changed policy that no operator has deployed spares the earlier backups for a week, and the earlier policy goes on.</item>
 /// </list>
@@ -173,6 +174,7 @@ internal static class BackupRetention
     private static bool CanDisplace(VolumeBackup added, VolumeBackup other, ClusterRestore? lastRestore) =>
         added.Repository == other.Repository
         && added.HasSameVolumes(other)
+        && !(added.CreatedAt < other.GetUpgradeHold())
         && other.GetVersion().IsSupersededBy(added.GetVersion())
         && lastRestore?.HasUndone(other.CreatedAt) is not true
         && GetVolumesWithFiles(other).SetEquals(GetVolumesWithFiles(added));

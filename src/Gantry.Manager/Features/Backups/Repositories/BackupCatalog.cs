@@ -44,6 +44,7 @@ internal sealed class BackupCatalog(
                 : (string[])[$"--tag={SnapshotTag.Image}={backup.Image},{SnapshotTag.Revision}={backup.Revision}"],
             .. backup.Hostname is null ? (string[])[] : [$"--tag={SnapshotTag.Hostname}={backup.Hostname}"],
             .. backup.IsOfStackMoment ? [$"--tag={SnapshotTag.StackMoment}=true"] : (string[])[],
+            .. backup.PrecedesUpgrade ? [$"--tag={SnapshotTag.BeforeUpgrade}=true"] : (string[])[],
         ];
 
     /// <summary>Takes a backup off the list, so that it no longer counts as the last good one.</summary>
@@ -317,6 +318,7 @@ internal sealed class BackupCatalog(
             Lineages = SnapshotTag.ParseLineages(parts[0].FindTag(SnapshotTag.Lineages)),
             IsPerNode = parts[0].FindTag(SnapshotTag.PerNode) is not null,
             IsOfStackMoment = parts[0].FindTag(SnapshotTag.StackMoment) is not null,
+            PrecedesUpgrade = parts[0].FindTag(SnapshotTag.BeforeUpgrade) is not null,
         };
 
     private static BackupSnapshot ToSnapshot(ResticSnapshot snapshot)

@@ -1,5 +1,6 @@
 using Gantry.Manager.Orchestration.Reconcile.Jobs;
 using Gantry.Manager.Orchestration.Reconcile.Restarts;
+using Gantry.Manager.Orchestration.Reconcile.Stacks;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Deployments;
@@ -117,6 +118,9 @@ internal static class DeploymentProgressRecorder
         var stack = state.FindStack(deployment.Stack);
         if (stack is not null && stack.AppliedRevision < deployment.ToRevision)
         {
+            var waiting = UpgradeBackupGate.GetProgress(state, stack);
+            if (waiting.Count > 0 && !waiting.SequenceEqual(deployment.Services))
+                context.Tx.Put(deployment with { Services = waiting });
             FailIfNameIsTaken(context, stack, deployment);
             return;
         }

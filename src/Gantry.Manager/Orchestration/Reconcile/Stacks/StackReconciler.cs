@@ -29,6 +29,7 @@ internal static class StackReconciler
             stack.Revision == stack.AppliedRevision
             || context.Tx.State.FindStackRevision(name, stack.Revision) is not { } revision
             || context.Tx.State.FindServiceWithTakenName(stack) is not null
+            || UpgradeBackupGate.Holds(context, stack, revision)
         )
             return StopOrStart(context, stack);
 
@@ -45,7 +46,7 @@ internal static class StackReconciler
         context.Tx.DeriveVolumes(name, revision.Volumes);
         if (context.Tx.IsFull)
             return touched;
-        context.Tx.Put(stack with { AppliedRevision = stack.Revision });
+        context.Tx.Put(stack with { AppliedRevision = stack.Revision, UpgradeBackup = null });
         foreach (var old in context.Tx.State.GetRevisions(name).SkipLast(MaxRetainedRevisions).ToList())
             context.Tx.Remove(old);
         return touched;
@@ -113,6 +114,7 @@ internal static class StackReconciler
     {
         var touched = new List<ServiceId>();
         var awaited = OneTimeJobs.FindAwaited(revision.Services);
+        var backedUpAt = stack.UpgradeBackup?.Revision == revision.Number ? stack.UpgradeBackup.EndedAt : null;
         foreach (var spec in revision.Services)
         {
             if (context.Tx.IsFull)
@@ -121,7 +123,7 @@ internal static class StackReconciler
                 continue;
             touched.Add(
                 revision.RollbackTo is null
-                    ? DeriveService(context, stack, spec, revision.CreatedAt).Id
+                    ? DeriveService(context, stack, spec, backedUpAt ?? revision.CreatedAt).Id
                     : RollBackService(context, stack, spec, revision, OneTimeJobs.Contains(spec, awaited))
             );
         }

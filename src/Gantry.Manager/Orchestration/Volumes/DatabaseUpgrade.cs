@@ -1,0 +1,113 @@
+using Gantry.Manager.Orchestration.Dangers;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Backups;
+using Gantry.Model.Services;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Orchestration.Volumes;
+
+/// <summary>A change that gives a database another image, which may convert its files. Pure. See decision 0087.</summary>
+/// <param name="Service">The database before the change.</param>
+internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceSpec Next)
+{
+    /// <summary>A backup of this age is good enough for an upgrade that makes none itself.</summary>
+    private static readonly TimeSpan RecentBackupAge = TimeSpan.FromMinutes(15);
+
+    /// <summary>Whether a backup must come first. A database that is down does not wait: the new image may be the repair.</summary>
+    public bool NeedsBackup => HasPolicy && IsInVolume && State.GetTasks(Service.Id).Any(task => task.IsInService);
+
+    private bool IsInVolume => DeclaredStack.GetVolumeMounts(Service).Any(mount => HasDatabase(Service, mount));
+
+    private bool HasPolicy
+    {
+        get
+        {
+            if (Service.FileSpec.Backup?.Schedule == BackupSettings.Off || Next.Backup?.Schedule == BackupSettings.Off)
+                return false;
+            var hasDefault = State.FindByName<BackupSettings>(BackupSettings.Name)?.VolumeSchedule is not null;
+            return hasDefault || Service.FileSpec.Backup is not null || Next.Backup is not null;
+        }
+    }
+
+    /// <returns>Null unless the stack has a database of that name, with another image.</returns>
+    public static DatabaseUpgrade? Find(Snapshot state, string stack, ServiceSpec next)
+    {
+        if (state.FindService(stack, next.Name) is not { IsRemoved: false, FileSpec.Mode.IsJob: false } service)
+            return null;
+        if (service.Container.GetImage() == next.Container.GetImage())
+            return null;
+        var mounts = DeclaredStack
+            .GetVolumeMounts(service)
+            .Concat(service.Container.Mounts.Where(m => m.Type == MountType.Bind));
+        return mounts.Any(mount => HasDatabase(service, mount)) ? new DatabaseUpgrade(state, service, next) : null;
+    }
+
+    /// <summary>Says which backup has the data as a revision wrote it, how to restore it, and what that loses.</summary>
+    public static string DescribeWayBack(Snapshot state, Service service, ServiceRevision earlier)
+    {
+        var image = earlier.Container.Image;
+        var copy = DataInventory
+            .Read(state)
+            .ListCopies(service)
+            .Where(other =>
+                other is { IsUsable: true, IsEmpty: false, Backup: { } backup } && backup.Revision <= earlier.Number
+            )
+            .MaxBy(other => (other.Kind == DataCopyKind.Backup, other.At));
+        if (copy is null)
+            return $"No backup has the data as {image} wrote it.";
+        if (copy.Kind == DataCopyKind.Dump)
+            return $"The last dump from {image} lacks the writes since {copy.At:u}. To read it: gantry backup cat {copy.Name}";
+        return $"Backup {copy.Name} has the data from {image}, without the writes since {copy.At:u}. To go back to it, run "
+            + $"'gantry service scale {service.FullName}=0' and 'gantry backup restore {copy.Name}', and deploy {image}.";
+    }
+
+    /// <summary>Returns the danger of going on without a backup. Its name is valid only for this image.</summary>
+    public SuspectedDanger ToDanger(string message) =>
+        new(Danger.NoBackup, Service.FullName, message) { CopyId = Next.Container.Image };
+
+    public bool HasRecentBackup(DateTimeOffset now) => FindNewestBackup()?.At > now - RecentBackupAge;
+
+    /// <summary>Returns what a plan says about the way back; null if the release makes a backup first.</summary>
+    public string? Describe()
+    {
+        if (DescribeDowngrade() is { } downgrade)
+            return downgrade;
+        if (NeedsBackup)
+            return null;
+
+        var start = $"{Service.FullName} gets image {Next.Container.Image}, which may convert its data";
+        if (!IsInVolume)
+            return $"{start}. Gantry does not back up its host folder, so there is no way back unless you copy that first.";
+        if (FindNewestBackup() is { } newest)
+            return $"{start}. No backup is made first, because {(HasPolicy ? "it is not running" : "it has no backup policy")}. Its newest backup is {newest.Name}, from {newest.At:u}.";
+        return $"{start}. It has no backup, so there is no way back. To make one first: gantry backup run {Service.FullName}";
+    }
+
+    /// <returns>Null unless an earlier revision had the next image.</returns>
+    public string? DescribeDowngrade() =>
+        FindEarlierRevision() is { } earlier
+            ? $"{Service.FullName} returns to image {Next.Container.Image}, which may not be able to read what {Service.Container.Image} has written. "
+                + DescribeWayBack(State, Service, earlier)
+            : null;
+
+    private static bool HasDatabase(Service service, Mount mount) =>
+        !mount.ReadOnly && DatabaseImage.MayBeIn(service.Container, mount);
+
+    private DataCopy? FindNewestBackup() =>
+        DataInventory
+            .Read(State)
+            .ListCopies(Service)
+            .Where(copy => copy is { Backup: not null, ProtectsCurrentData: true })
+            .MaxBy(copy => copy.At);
+
+    // After a rollback, later revisions exist that have not written the data.
+    private ServiceRevision? FindEarlierRevision() =>
+        Service.Container.Image == Next.Container.Image
+            ? null
+            : State
+                .GetRevisions(Service.Id)
+                .LastOrDefault(revision =>
+                    revision.Number < Service.Revision && revision.Container.Image == Next.Container.Image
+                );
+}

@@ -1,0 +1,142 @@
+using System.Text.RegularExpressions;
+using Gantry.Cli.Output;
+using Gantry.SimulatedTests.Simulation;
+using Gantry.Testing;
+using Gantry.Testing.Engine;
+
+namespace Gantry.SimulatedTests.Backups;
+
+/// <summary>A Redis whose version 8 converts the data at its start, after which version 7 exits.</summary>
+public sealed partial class DatabaseUpgradeTests
+{
+    private const string Policy = "x-gantry: {backup: {schedule: '0 0 1 1 *', keep: 1, command: [save]}}";
+
+    private int _saveExitCode;
+
+    [Fact]
+    public async Task The_data_is_backed_up_before_any_service_changes_and_that_backup_stays_for_a_week()
+    {
+        await using var cluster = await StartAsync(Policy);
+        cluster.StartedOrEnded += _ => Assert.NotEmpty(cluster["one"].State!.GetAll<Model.Backups.VolumeBackup>());
+
+        var deployed = await cluster.DeployAsync("shop", Compose(8, Policy));
+
+        Assert.DoesNotContain("no way back", deployed.Error, StringComparison.Ordinal);
+        Assert.Equal("format 7", (await cluster.RunAsync("backup cat shop_data dump.rdb")).Out);
+        await cluster.RunAsync("backup run shop_db --no-pin");
+        Assert.Contains("before upgrade", (await cluster.RunAsync("backup ls --no-trunc")).Out, StringComparison.Ordinal);
+        await cluster.SkipAsync(TimeSpan.FromDays(8));
+        await cluster.RunAsync("backup run shop_db --no-pin");
+        Assert.DoesNotContain("before upgrade", (await cluster.RunAsync("backup ls --no-trunc")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_failed_backup_stops_the_release_before_it_changes_anything_until_that_is_accepted()
+    {
+        await using var cluster = await StartAsync(Policy);
+        var before = cluster.ListContainerIds();
+        _saveExitCode = 1;
+
+        var failed = await cluster.DeployAsync("shop", Compose(8, Policy), exitCode: ExitCode.DeploymentFailed);
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(before, cluster.ListContainerIds());
+
+        await cluster.DeployAsync("shop", Compose(8, Policy), AcceptRegex().Match(failed.Error).Value);
+        Assert.Equal("format 8", ReadData(cluster));
+    }
+
+    [Theory]
+    [InlineData("", "there is no way back")]
+    [InlineData("x-gantry: {backup: {schedule: 'off'}}", "there is no way back")]
+    [InlineData(Policy, "because it is not running")]
+    public async Task A_plan_says_why_no_backup_is_made(string policy, string expected)
+    {
+        await using var cluster = await StartAsync(policy);
+        if (policy == Policy)
+            await cluster.RunAsync("backup run shop_db");
+        await cluster.RunAsync("service scale shop_db=0");
+        _saveExitCode = 1;
+
+        var plan = await cluster.DeployAsync("shop", Compose(8, policy), "--dry-run");
+        await cluster.DeployAsync("shop", Compose(8, policy));
+
+        Assert.Contains(expected, plan.Out + plan.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_update_by_hand_needs_a_recent_backup()
+    {
+        await using var cluster = await StartAsync(Policy);
+
+        var refused = await cluster.RunAsync("service update shop_db --image redis:8", ExitCode.Error);
+
+        await FollowAsync(cluster, refused.Error);
+        await cluster.RunAsync("service update shop_db --image redis:8");
+    }
+
+    [Fact]
+    public async Task A_rollback_waits_for_no_backup_and_names_the_one_from_before()
+    {
+        await using var cluster = await StartAsync(Policy);
+        await cluster.DeployAsync("shop", Compose(8, Policy));
+        _saveExitCode = 1;
+
+        var rollback = await cluster.RunAsync("stack rollback shop --yes --detach");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+
+        Assert.Contains("gantry backup restore", rollback.Error, StringComparison.Ordinal);
+        Assert.Equal("7", Assert.Single(cluster.RunningContainers("shop_web")).GetVariable("VERSION"));
+    }
+
+    private static string Compose(int version, string keys) =>
+        $$"""
+            services:
+              db: {image: 'redis:{{version}}', environment: {VERSION: {{version}} }, volumes: ['data:/data'], {{keys}} }
+              web: {image: 'sim:runs', environment: {VERSION: {{version}} } }
+            volumes: {data: {} }
+            """;
+
+    private static string GetDataPath(TestCluster cluster) => cluster["one"].GetVolumePath("shop_data", "dump.rdb");
+
+    private static string? ReadData(TestCluster cluster) =>
+        File.Exists(GetDataPath(cluster)) ? File.ReadAllText(GetDataPath(cluster)) : null;
+
+    /// <summary>Runs the commands that a message quotes.</summary>
+    private static async Task FollowAsync(TestCluster cluster, string message)
+    {
+        var commands = CommandRegex().Matches(message).Select(match => match.Groups[1].Value).Distinct().ToList();
+        Assert.NotEmpty(commands);
+        foreach (var command in commands)
+            await cluster.RunAsync(command.StartsWith("backup restore", StringComparison.Ordinal) ? $"{command} --yes" : command);
+    }
+
+    [GeneratedRegex(@"--accept no-backup:\S+@[0-9a-f]+")]
+    private static partial Regex AcceptRegex();
+
+    [GeneratedRegex("'gantry ((?:backup|service) [^']+)'")]
+    private static partial Regex CommandRegex();
+
+    private async Task<TestCluster> StartAsync(string keys)
+    {
+        await Restic.SkipIfMissingAsync();
+        var cluster = await TestCluster.StartAsync();
+        var server = new SimulatedImage { Exec = _ => new(_saveExitCode, "") };
+        cluster.AddImage("redis:7", _ => server with { Content = "7" });
+        cluster.AddImage("redis:8", _ => server with { Content = "8" });
+        cluster.Stepped += () => Convert(cluster);
+        await cluster.DeployAsync("shop", Compose(7, keys));
+        return cluster;
+    }
+
+    private static void Convert(TestCluster cluster)
+    {
+        foreach (var db in cluster.RunningContainers("shop_db"))
+        {
+            var format = $"format {db.GetVariable("VERSION")}";
+            if (string.CompareOrdinal(ReadData(cluster), format) > 0)
+                db.Exit(1);
+            else if (ReadData(cluster) != format)
+                File.WriteAllText(GetDataPath(cluster), format);
+        }
+    }
+}
