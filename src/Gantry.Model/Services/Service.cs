@@ -314,4 +314,15 @@ public sealed record RecordedRollback(int ToRevision, string Reason, DateTimeOff
     /// it.
     /// </summary>
     public string? CausedBy { get; init; }
+
+    /// <summary>The revision whose image has started on the data, until the restored one has proved that it can read that.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UndoneUpgrade? Upgrade { get; init; }
+
+    /// <summary>The earlier image has failed on the data, so the service has returned to the revision of the failed update.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsReturn { get; init; }
 }
+
+/// <param name="HasRun">Whether a task of that revision kept running, healthy or not.</param>
+public sealed record UndoneUpgrade(int Revision, bool HasRun);

@@ -12,6 +12,7 @@ public sealed partial class DatabaseUpgradeTests
     private const string Policy = "x-gantry: {backup: {schedule: '0 0 1 1 *', keep: 1, command: [save]}}";
 
     private int _saveExitCode;
+    private bool _isNewHealthy = true;
 
     [Fact]
     public async Task The_data_is_backed_up_before_any_service_changes_and_that_backup_stays_for_a_week()
@@ -24,10 +25,10 @@ public sealed partial class DatabaseUpgradeTests
         Assert.DoesNotContain("no way back", deployed.Error, StringComparison.Ordinal);
         Assert.Equal("format 7", (await cluster.RunAsync("backup cat shop_data dump.rdb")).Out);
         await cluster.RunAsync("backup run shop_db --no-pin");
-        Assert.Contains("before upgrade", (await cluster.RunAsync("backup ls --no-trunc")).Out, StringComparison.Ordinal);
+        Assert.Contains("before upgrade", (await cluster.RunAsync("backup ls")).Out, StringComparison.Ordinal);
         await cluster.SkipAsync(TimeSpan.FromDays(8));
         await cluster.RunAsync("backup run shop_db --no-pin");
-        Assert.DoesNotContain("before upgrade", (await cluster.RunAsync("backup ls --no-trunc")).Out, StringComparison.Ordinal);
+        Assert.DoesNotContain("before upgrade", (await cluster.RunAsync("backup ls")).Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -88,6 +89,59 @@ public sealed partial class DatabaseUpgradeTests
         Assert.Equal("7", Assert.Single(cluster.RunningContainers("shop_web")).GetVariable("VERSION"));
     }
 
+    [Fact]
+    public async Task An_image_with_a_wrong_health_check_runs_again_if_the_old_one_cannot_read_its_data()
+    {
+        await using var cluster = await StartAsync(Policy);
+        var keys = $"healthcheck: {{test: [CMD, wrong]}}, {Policy[..^1]}, release: {{progress_deadline: 1m}}}}";
+        _isNewHealthy = false;
+
+        var failed = await cluster.DeployAsync("shop", Compose(8, keys), "--timeout 10m", ExitCode.DeploymentFailed);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(130));
+
+        Assert.DoesNotContain("The update was rolled back", failed.Error, StringComparison.Ordinal);
+        Assert.Equal("8", cluster.History.Last(container => container.Service == "shop_db").GetVariable("VERSION"));
+        Assert.Contains(
+            "gantry backup restore",
+            (await cluster.TryRunAsync("explain shop_db")).Out,
+            StringComparison.Ordinal
+        );
+        await FollowAsync(cluster, failed.Error);
+        await cluster.DeployAsync("shop", Compose(7, Policy));
+        Assert.Equal("format 7", ReadData(cluster));
+    }
+
+    [Fact]
+    public async Task An_image_that_exits_once_after_its_release_runs_again()
+    {
+        await using var cluster = await StartAsync("");
+        await cluster.DeployAsync("shop", Compose(8, ""));
+
+        Assert.Single(cluster.RunningContainers("shop_db")).Exit(1);
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(2));
+
+        Assert.Equal("8", Assert.Single(cluster.RunningContainers("shop_db")).GetVariable("VERSION"));
+        await cluster.DeployAsync("shop", Compose(8, ""));
+        Assert.Empty(await cluster.ListConditionsAsync());
+    }
+
+    [Fact]
+    public async Task If_neither_image_runs_the_failure_names_the_backup()
+    {
+        await using var cluster = await StartAsync(Policy);
+        cluster.Stepped += () =>
+            cluster
+                .RunningContainers("shop_db")
+                .FindAll(db => db.GetVariable("VERSION") == "8")
+                .ForEach(db => db.Exit(1));
+
+        var failed = await cluster.DeployAsync("shop", Compose(8, Policy), exitCode: ExitCode.DeploymentFailed);
+
+        await FollowAsync(cluster, failed.Error);
+        await cluster.DeployAsync("shop", Compose(7, Policy));
+        Assert.Equal("format 7", ReadData(cluster));
+    }
+
     private static string Compose(int version, string keys) =>
         $$"""
             services:
@@ -107,7 +161,9 @@ public sealed partial class DatabaseUpgradeTests
         var commands = CommandRegex().Matches(message).Select(match => match.Groups[1].Value).Distinct().ToList();
         Assert.NotEmpty(commands);
         foreach (var command in commands)
-            await cluster.RunAsync(command.StartsWith("backup restore", StringComparison.Ordinal) ? $"{command} --yes" : command);
+            await cluster.RunAsync(
+                command.StartsWith("backup restore", StringComparison.Ordinal) ? $"{command} --yes" : command
+            );
     }
 
     [GeneratedRegex(@"--accept no-backup:\S+@[0-9a-f]+")]
@@ -122,7 +178,13 @@ public sealed partial class DatabaseUpgradeTests
         var cluster = await TestCluster.StartAsync();
         var server = new SimulatedImage { Exec = _ => new(_saveExitCode, "") };
         cluster.AddImage("redis:7", _ => server with { Content = "7" });
-        cluster.AddImage("redis:8", _ => server with { Content = "8" });
+        cluster.AddImage("redis:8", _ =>
+            server with
+            {
+                Content = "8",
+                UnhealthyAfter = _isNewHealthy ? null : TimeSpan.Zero,
+            }
+        );
         cluster.Stepped += () => Convert(cluster);
         await cluster.DeployAsync("shop", Compose(7, keys));
         return cluster;

@@ -232,7 +232,7 @@ internal static class ServiceExplainer
                     "running",
                     undone is null
                         ? ready
-                        : $"{ready} The last update was rolled back. {TaskExplainer.ToSentence(undone.Reason)}"
+                        : $"{ready} The last update {(undone.IsReturn ? "has failed" : "was rolled back")}. {TaskExplainer.ToSentence(undone.Reason)}"
                 ) with
                 {
                     Fix = undone is null

@@ -79,7 +79,9 @@ internal static class DeploymentProgressRecorder
                     ],
                 },
                 DeploymentState.Failed,
-                $"{undone.Rollback!.Reason} {DeploymentRelease.RolledBack}"
+                undone.Rollback!.IsReturn
+                    ? undone.Rollback.Reason
+                    : $"{undone.Rollback.Reason} {DeploymentRelease.RolledBack}"
             );
     }
 
@@ -118,9 +120,7 @@ internal static class DeploymentProgressRecorder
         var stack = state.FindStack(deployment.Stack);
         if (stack is not null && stack.AppliedRevision < deployment.ToRevision)
         {
-            var waiting = UpgradeBackupGate.GetProgress(state, stack);
-            if (waiting.Count > 0 && !waiting.SequenceEqual(deployment.Services))
-                context.Tx.Put(deployment with { Services = waiting });
+            UpgradeBackupGate.RecordProgress(context.Tx, stack, deployment);
             FailIfNameIsTaken(context, stack, deployment);
             return;
         }
@@ -213,6 +213,9 @@ internal static class DeploymentProgressRecorder
         var progress = GetCurrentProgress(context, service, deployment);
         if (service.Rollback is not { IsRequested: false } rollback || rollback.At < deployment.CreatedAt)
             return progress;
+
+        if (rollback.IsReturn && HasReturned(context.Tx.State, service, progress))
+            return progress with { State = DeploymentState.Failed, Blocked = rollback.Reason };
         if (progress.State == DeploymentState.Running)
             return progress with
             {
@@ -228,6 +231,11 @@ internal static class DeploymentProgressRecorder
                 : DeploymentRelease.RolledBack;
         return progress with { State = DeploymentState.Failed, Blocked = $"{rollback.Reason} {end}" };
     }
+
+    // The health check that has failed the update would fail again, so it is not awaited.
+    private static bool HasReturned(Snapshot state, Service service, ServiceDeploymentProgress progress) =>
+        progress.State != DeploymentState.Running
+        || SlotTasks.GetCurrentTasks(state, service).Any(task => task is { IsLive: true, State: TaskState.Running });
 
     private static ServiceDeploymentProgress GetJobProgress(ReconcileContext context, Service service)
     {

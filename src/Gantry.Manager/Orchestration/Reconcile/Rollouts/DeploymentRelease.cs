@@ -77,7 +77,7 @@ internal static class DeploymentRelease
         var own = deployment.Services.FirstOrDefault(p => p.Service == failure.Service)?.Blocked;
         var halted = state
             .GetServices(deployment.Stack)
-            .FirstOrDefault(s => s is { IsRollingBack: true, IsHalted: true });
+            .FirstOrDefault(s => s is { IsRollingBack: true, IsHalted: true, Rollback.IsReturn: false });
         if (halted is null)
             return new(own ?? $"{failure.Reason} {RolledBack}", failure.Service);
 

@@ -58,6 +58,13 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
         ).FirstOrDefault();
     }
 
+    /// <returns>A task of the current revision that has failed since the service was changed; null if none has.</returns>
+    public static ServiceTask? FindFirst(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots)
+    {
+        var judge = new StartupFailureJudge(context, service, service.UpdatedAt);
+        return slots.Select(slot => FindFailedTask(service, slot, judge)).FirstOrDefault(task => task is not null);
+    }
+
     public static bool HasFailed(Service service, SlotTasks slot, StartupFailureJudge judge) =>
         FindFailedTask(service, slot, judge) is not null;
 
@@ -73,7 +80,10 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
         {
             // The restored placement rules might find them a node.
             StopAll(context, service, t => t.NodeId is null);
+            var upgrade = UpgradeRecovery.FindUpgrade(context.Tx.State, service, earlier);
             var restored = context.Tx.RollBack(service, earlier, failure.Reason, context.Now);
+            if (upgrade is not null)
+                context.Tx.Put(restored with { Rollback = restored.Rollback! with { Upgrade = upgrade } });
             context.RecordEvent(
                 failure.Task,
                 EventType.ServiceRolledBack,
@@ -82,6 +92,16 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
             return;
         }
 
+        // The image that the service has returned to fails as it did before.
+        Halt(
+            context,
+            service,
+            service.Rollback is { IsReturn: true } returned ? failure with { Reason = returned.Reason } : failure
+        );
+    }
+
+    public static void Halt(ReconcileContext context, Service service, RolloutFailure failure)
+    {
         context.Tx.Put(service with { HaltedRevision = service.Revision, HaltReason = failure.Reason, Rollout = null });
         context.RecordEvent(
             failure.Task,

@@ -66,7 +66,8 @@ internal static class ServiceReconciler
                 slots.Add(reconciled);
         }
 
-        RolloutReconciler.Apply(context, service, slots, canStart);
+        if (!UpgradeRecovery.Apply(context, service, slots))
+            RolloutReconciler.Apply(context, service, slots, canStart);
 
         RecordHistory(context, service, slots);
 
