@@ -36,6 +36,7 @@ namespace Gantry.Wire;
 [JsonDerivedType(typeof(ReceiveImage), "receiveImage")]
 [JsonDerivedType(typeof(ListVolumes), "listVolumes")]
 [JsonDerivedType(typeof(InspectVolumes), "inspectVolumes")]
+[JsonDerivedType(typeof(InspectFolders), "inspectFolders")]
 [JsonDerivedType(typeof(CompareFiles), "compareFiles")]
 [JsonDerivedType(typeof(RemoveVolume), "removeVolume")]
 [JsonDerivedType(typeof(SendVolumes), "sendVolumes")]
@@ -173,6 +174,9 @@ public abstract record NodeCommand
     {
         public override TimeSpan GetTimeout() => DiskTimeout;
     }
+
+    /// <summary>Tells whether folders of the node have files, and a database. Each result has the path as its name.</summary>
+    public sealed record InspectFolders(IReadOnlyList<string> Paths) : NodeCommand<IReadOnlyList<VolumeDiskUsage>>;
 
     /// <summary>Tells what a delivery of project files would do, without changing the volume.</summary>
     /// <param name="Previous">The tree that the delivery names as its previous one.</param>

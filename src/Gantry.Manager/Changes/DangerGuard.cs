@@ -40,15 +40,17 @@ internal sealed class DangerGuard(RequestContext call, IReadOnlyList<VolumeDiskU
     )
     {
         var tx = context.Tx;
-        if (contents is null && suspects.Exists(suspect => suspect.NeedsData || suspect.NeedsDatabaseIn is not null))
+        if (contents is null && suspects.Exists(suspect => suspect.NeedsInspection))
         {
             tx.Reset();
             return new StackChangeOutcome.NeedsInspection(suspects);
         }
 
         // Data that a service would start without is abandoned too. One name is enough for both.
+        var isStrict = outcome is StackChangeOutcome.DeploymentStarted { IsStrict: true };
+        var leaving = suspects.FindAll(suspect => suspect.Change?.LeavesFiles(contents ?? []) is true);
         var dangers = suspects
-            .Where(suspect => suspect.IsConfirmed(tx.Base, contents ?? []))
+            .Where(suspect => suspect.IsConfirmed(tx.Base, contents ?? []) || (isStrict && leaving.Contains(suspect)))
             .DistinctBy(suspect => (suspect.Subject, suspect.Kind == Danger.SecondWriter))
             .Select(suspect => suspect.ToDanger(tx.Base))
             .ToList();
@@ -66,7 +68,11 @@ internal sealed class DangerGuard(RequestContext call, IReadOnlyList<VolumeDiskU
                 $"{context.Actor} accepted {danger.Name}. {danger.Message}",
                 stack
             );
-        return outcome.WithWarnings([new(WarningGroup.Dangers, dangers.ConvertAll(Describe))]) with { Dangers = open };
+
+        // The deploy has already warned of each volume that it leaves.
+        var folders = leaving.Where(suspect => StorageChange.IsFolder(suspect.Subject));
+        var warnings = folders.ExceptBy(dangers.Select(danger => danger.Subject), suspect => suspect.Subject);
+        return outcome.WithWarnings([new(WarningGroup.Dangers, [.. dangers.Select(Describe), .. warnings.Select(suspect => suspect.Message)])]) with { Dangers = open };
     }
 
     // The release meets some dangers only later.

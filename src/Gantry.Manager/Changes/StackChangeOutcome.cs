@@ -35,6 +35,9 @@ internal abstract record StackChangeOutcome
     {
         /// <summary>Dangers that only the request shows, and not the state that it leads to.</summary>
         public IReadOnlyList<SuspectedDanger> Suspects { get; init; } = [];
+
+        /// <summary>What would only be a warning is refused too.</summary>
+        public bool IsStrict { get; init; }
     }
 
     /// <summary>The change has <see cref="Dangers"/>.</summary>

@@ -17,6 +17,10 @@ public sealed record VolumeDiskUsage(string Name, long Bytes, int Containers)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ProjectVolumeStatus? Project { get; init; }
 
+    /// <summary>Whether it has any entry besides <c>lost+found</c>; null if that is unknown.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? HasFiles { get; init; }
+
     /// <summary>The folders with the files of a database server, such as <c>/pgdata/</c>; null if they were not looked for.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? DatabaseFolders { get; init; }

@@ -27,6 +27,9 @@ internal sealed class VolumeCommands(TaskRunnerContext context, RepositoryConnec
                 return VolumeInspector.InspectAsync(engine, inspect, call.Aborted);
             }
         );
+        table.Add<InspectFolders, IReadOnlyList<VolumeDiskUsage>>(
+            (inspect, call) => context.HostFolders.InspectAsync(inspect.Paths, call.Aborted)
+        );
         table.Add<CompareFiles, FileComparison>(
             (compare, call) => context.ProjectMounts.CompareAsync(compare, call.Aborted)
         );
@@ -41,7 +44,9 @@ internal sealed class VolumeCommands(TaskRunnerContext context, RepositoryConnec
         table.Add<MeasureKeptCopy>((measure, call) => kept.MeasureAsync(measure, call.Aborted));
         table.Add<ExpireKeptCopy, bool>((expire, call) => kept.ExpireAsync(expire, call.Aborted));
         var keptInstaller = new KeptCopyInstaller(volumes, new VolumeInstaller(volumes, archiver, time));
-        table.Add<InstallKeptCopy, IReadOnlyList<string>>((install, call) => keptInstaller.RunAsync(install, call.Aborted));
+        table.Add<InstallKeptCopy, IReadOnlyList<string>>(
+            (install, call) => keptInstaller.RunAsync(install, call.Aborted)
+        );
         table.AddStream<SendVolumes>(archiver.SendAsync);
         table.AddStream<ReceiveVolume>(
             (receive, stream, ct) =>

@@ -1,6 +1,7 @@
 using Gantry.Host.Files;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Model.Volumes;
 using Gantry.Worker.Docker.Mapping;
 
 namespace Gantry.Worker.Volumes;
@@ -77,6 +78,40 @@ internal sealed class HostFolderInspector(string root, TimeProvider time)
         }
 
         return false;
+    }
+
+    /// <summary>Leaves out the paths that are no folders, or cannot be examined within two seconds. A missing one is empty.</summary>
+    public async Task<IReadOnlyList<VolumeDiskUsage>> InspectAsync(IReadOnlyList<string> paths, CancellationToken ct)
+    {
+        List<VolumeDiskUsage> found = [];
+        foreach (var path in paths)
+        {
+            if (await HasFilesAsync(Path.Join(root, path), ct) is not { } hasFiles)
+                continue;
+            var hasDatabase = hasFiles && await HasDatabaseAsync(Path.Join(root, path), ct);
+            found.Add(
+                new VolumeDiskUsage(path, Bytes: -1, Containers: 0)
+                {
+                    HasFiles = hasFiles,
+                    DatabaseFolders = hasDatabase ? ["/"] : [],
+                }
+            );
+        }
+
+        return found;
+    }
+
+    private async Task<bool?> HasFilesAsync(string path, CancellationToken ct)
+    {
+        try
+        {
+            return await Task.Run<bool?>(() => File.Exists(path) ? null : VolumeInspector.HasFiles(path), ct)
+                .WaitAsync(LookupTimeout, time, ct);
+        }
+        catch (Exception ex) when (ex is TimeoutException or IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
     }
 
     private async Task<bool> HasDatabaseAsync(string path, CancellationToken ct)

@@ -29,6 +29,9 @@ internal static class VolumeInspector
                     .Select(v =>
                         Inspect(v, command.IsMeasured, ct) with
                         {
+                            HasFiles = VolumeFolder.Find(v) is { HasPlainData: true } folder
+                                ? HasFiles(folder.DataPath)
+                                : null,
                             Project = FindProjectStatus(v, ct),
                             DatabaseFolders = command.FindsDatabases ? FindDatabases(v) : null,
                         }
@@ -37,6 +40,11 @@ internal static class VolumeInspector
             ct
         );
     }
+
+    /// <inheritdoc cref="VolumeDiskUsage.HasFiles"/>
+    public static bool HasFiles(string folder) =>
+        Directory.Exists(folder)
+        && Directory.EnumerateFileSystemEntries(folder).Any(entry => Path.GetFileName(entry) != "lost+found");
 
     private static List<string>? FindDatabases(VolumeDetails volume) =>
         VolumeFolder.Find(volume) is { HasPlainData: true } folder ? DatabaseFolderFinder.Find(folder) : null;

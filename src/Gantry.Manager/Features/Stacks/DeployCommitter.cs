@@ -136,6 +136,7 @@ internal sealed class DeployCommitter(
         return new StackChangeOutcome.DeploymentStarted(spec.Name, deployment.Id)
         {
             Suspects = request.Dangers,
+            IsStrict = request.IsStrict,
         }.WithWarnings([new("replaced_override", replaced)]);
     }
 

@@ -112,11 +112,17 @@ internal sealed class VolumeCopyInspector(StateStore store, NodeClient nodeClien
         CancellationToken ct
     )
     {
+        var places = suspects
+            .SelectMany(suspect => suspect.Change?.Places ?? [])
+            .Distinct()
+            .ToLookup(StorageChange.IsFolder);
+        var inFolders = InspectFoldersAsync([.. places[true]], ct);
+
         // Measuring a large volume may time out, which must not hide a database in another one.
         NodeCommand.InspectVolumes[] commands =
         [
             new(
-                [.. suspects.Where(s => s.NeedsDatabaseIn is not null).Select(s => s.Subject)],
+                [.. suspects.Where(s => s.NeedsDatabaseIn is not null).Select(s => s.Subject).Union(places[false])],
                 IsMeasured: false,
                 FindsDatabases: true
             ),
@@ -128,7 +134,17 @@ internal sealed class VolumeCopyInspector(StateStore store, NodeClient nodeClien
             from node in nodeClient.ReadyNodes
             select InspectAsync(node, command, ct)
         );
-        return [.. answers.SelectMany(found => found)];
+        return [.. answers.SelectMany(found => found), .. await inFolders];
+    }
+
+    private async Task<List<VolumeDiskUsage>> InspectFoldersAsync(List<string> paths, CancellationToken ct)
+    {
+        var nodes = paths.Count == 0 ? [] : nodeClient.ReadyNodes;
+        var (answers, _) = await nodeClient.CallAsync(nodes, new NodeCommand.InspectFolders(paths), ct);
+        return
+        [
+            .. answers.SelectMany(answer => answer.Item2, (answer, folder) => folder with { Node = answer.Item1.Name }),
+        ];
     }
 
     /// <summary>Asks the nodes whether containers have changed the volumes of a stack's relative mounts.</summary>

@@ -27,6 +27,7 @@ internal static class DangerFinder
             .. EmptyStartFinder.Find(before, after),
             .. EmptyStartFinder.FindMovedDataFolders(before, after),
             .. FindSwitchesToEmptyVolumes(before, after),
+            .. StorageChangeFinder.Find(before, after),
         ];
 
     private static IEnumerable<SuspectedDanger> FindSwitchesToEmptyVolumes(DeclaredStack before, DeclaredStack after)

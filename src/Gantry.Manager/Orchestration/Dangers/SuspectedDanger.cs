@@ -20,12 +20,20 @@ internal sealed record SuspectedDanger(string Kind, string Subject, string Messa
     /// <summary>It is no danger if a node finds a database in a folder that this accepts, such as <c>18/docker</c>.</summary>
     public Predicate<string>? IsNewFolder { get; init; }
 
+    /// <summary>It is a danger only if the nodes confirm this change, and the data is a database. Other data gets a warning.</summary>
+    public StorageChange? Change { get; init; }
+
+    public bool NeedsInspection => NeedsData || NeedsDatabaseIn is not null || Change is not null;
+
     /// <summary>Identifies the copies that the danger is about; null if it is about the current data.</summary>
     public string? CopyId { get; init; }
 
     /// <param name="contents">What the nodes have answered.</param>
     public bool IsConfirmed(Snapshot state, IReadOnlyList<VolumeDiskUsage> contents)
     {
+        if (Change is { } change)
+            return change.LeavesFiles(contents) && change.IsDatabase(contents);
+
         var answers = contents.Where(copy => VolumeNameTemplate.Matches(Subject, copy.Name)).ToList();
         var databases = answers.SelectMany(copy => copy.DatabaseFolders ?? []).ToList();
         if (NeedsDatabaseIn is { } folder)
@@ -35,7 +43,9 @@ internal sealed record SuspectedDanger(string Kind, string Subject, string Messa
         // A copy that could not be measured may have data.
         var isEmpty =
             answers.Count > 0
-            && answers.TrueForAll(copy => copy.Bytes == 0 || copy.Project is { HasData: false })
+            && answers.TrueForAll(copy =>
+                copy.Bytes == 0 || copy.HasFiles is false || copy.Project is { HasData: false }
+            )
             && state.FindCopies(Subject).TrueForAll(copy => answers.Exists(answer => answer.Node == copy.Node.Name));
         return !(NeedsData && isEmpty);
     }

@@ -53,7 +53,7 @@ internal static class VolumeSwitchFinder
     }
 
     /// <returns>The service that should have the data of the mount after the change; null if there is none.</returns>
-    private static Service? FindSuccessor(DeclaredStack before, DeclaredStack after, Service service, Mount mount)
+    public static Service? FindSuccessor(DeclaredStack before, DeclaredStack after, Service service, Mount mount)
     {
         var same = after.Find(service.Name);
         if (service.FileSpec.Mode.IsJob)

@@ -1,0 +1,42 @@
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Orchestration.Dangers;
+
+/// <summary>A change of storage that only its files can judge. A name that begins with a slash is a host folder. Pure.</summary>
+/// <param name="From">The volume or folder that is left.</param>
+/// <param name="To">The volume or folder that takes its place; null if the new storage does not exist yet.</param>
+/// <param name="Nodes">The names of the nodes on which the service has used <paramref name="From"/>.</param>
+internal sealed record StorageChange(string From, string? To, IReadOnlyList<string> Nodes)
+{
+    /// <summary>The compose file shows that the data is a database.</summary>
+    public bool IsKnownDatabase { get; init; }
+
+    /// <summary>The change may take the service to another node.</summary>
+    public bool MayMove { get; init; }
+
+    public IEnumerable<string> Places => To is null ? [From] : [From, To];
+
+    public static bool IsFolder(string place) => place.StartsWith('/');
+
+    /// <summary>Whether nodes have confirmed that the old storage has files, and that the new one has none.</summary>
+    public bool LeavesFiles(IReadOnlyList<VolumeDiskUsage> contents)
+    {
+        if (!FindAnswers(contents, From, onAnyNode: false).Exists(answer => answer.HasFiles is true))
+            return false;
+        if (To is null)
+            return true;
+        var answers = FindAnswers(contents, To, onAnyNode: MayMove || !IsFolder(To));
+        return answers.Count > 0 && answers.TrueForAll(answer => answer.HasFiles is false);
+    }
+
+    public bool IsDatabase(IReadOnlyList<VolumeDiskUsage> contents) =>
+        IsKnownDatabase
+        || FindAnswers(contents, From, onAnyNode: false).Exists(answer => answer.DatabaseFolders?.Count > 0);
+
+    private List<VolumeDiskUsage> FindAnswers(IReadOnlyList<VolumeDiskUsage> contents, string place, bool onAnyNode) =>
+        [
+            .. contents.Where(answer =>
+                VolumeNameTemplate.Matches(place, answer.Name) && (onAnyNode || Nodes.Contains(answer.Node))
+            ),
+        ];
+}

@@ -1,0 +1,162 @@
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.ProjectFiles;
+using Gantry.Model.Services;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Orchestration.Dangers;
+
+/// <summary>
+/// Finds the changes of storage that the names do not judge: from or to a host folder, and to a volume that exists. They are
+/// an <c>empty-start</c> if the nodes find files in the old storage, and none in the new one. Pure.
+/// </summary>
+internal static class StorageChangeFinder
+{
+    private static readonly string[] DisposableNames = ["cache", ".cache", "caches", "log", "logs", "tmp", "temp"];
+
+    public static IEnumerable<SuspectedDanger> Find(DeclaredStack before, DeclaredStack after)
+    {
+        foreach (var service in before.Services)
+        {
+            foreach (var mount in GetDataMounts(service))
+            {
+                if (VolumeSwitchFinder.FindSuccessor(before, after, service, mount) is not { } next)
+                    continue;
+                next = next with { ImageVolumePaths = service.ImageVolumePaths };
+                if (FindChange(before, after, service, mount, next) is { } change)
+                    yield return new SuspectedDanger(
+                        Danger.EmptyStart,
+                        change.From,
+                        Describe(after, service, mount, next, change)
+                    )
+                    {
+                        Change = change,
+                    };
+            }
+        }
+    }
+
+    // The resolver of relative mounts judges their volumes.
+    private static IEnumerable<Mount> GetDataMounts(Service service)
+    {
+        var container = service.FileSpec.Container;
+        var paths = HostPaths.GetWritable(container).Except(service.FileSpec.Placement.SharedFolders ?? []).ToList();
+        var folders = container.Mounts.Where(mount => mount.Type == MountType.Bind && paths.Contains(mount.Source!));
+        var volumes = DeclaredStack
+            .GetVolumeMounts(service)
+            .Where(mount => ProjectVolumeName.Parse(mount.Source!) is null);
+        return folders.Concat(volumes).Where(mount => !mount.ReadOnly && !IsDisposable(container, mount));
+    }
+
+    private static bool IsDisposable(ContainerSpec container, Mount mount) =>
+        DatabaseImage.Find(container, mount.Target) is null
+        && (
+            mount.Target.Split('/').Intersect(DisposableNames).Any()
+            || HostPaths.IsSystem(mount with { Type = MountType.Bind, Source = mount.Target })
+        );
+
+    private static StorageChange? FindChange(
+        DeclaredStack before,
+        DeclaredStack after,
+        Service service,
+        Mount mount,
+        Service next
+    )
+    {
+        if (
+            FindPlace(before, mount) is not { } from
+            || GetMounts(next).Any(other => IsSamePlace(FindPlace(after, other), from))
+        )
+            return null;
+
+        var change = new StorageChange(from, To: null, FindNodes(before.State, service, mount))
+        {
+            IsKnownDatabase = DatabaseImage.Find(service.Container, mount.Target) is not null,
+            MayMove = !service.FileSpec.Placement.Constraints.SequenceEqual(next.FileSpec.Placement.Constraints),
+        };
+
+        // VolumeSwitchFinder judges a volume that gives way to none, or to a new one.
+        var isFolder = StorageChange.IsFolder(from);
+        var replacements = FindReplacements(next, mount);
+        if (replacements.Count == 0)
+            return isFolder && change.IsKnownDatabase ? change : null;
+        if (replacements is not [{ Tree: null } replacement] || FindPlace(after, replacement) is not { } to)
+            return null;
+        if (!StorageChange.IsFolder(to) && after.WouldCreate(to))
+            return isFolder ? change : null;
+        return change with { To = to };
+    }
+
+    private static IEnumerable<Mount> GetMounts(Service service) =>
+        service
+            .FileSpec.Container.Mounts.Where(mount => mount.Type != MountType.Volume)
+            .Concat(DeclaredStack.GetVolumeMounts(service));
+
+    /// <summary>Returns the mount at the same path, or else those above and below it.</summary>
+    private static List<Mount> FindReplacements(Service next, Mount mount)
+    {
+        var path = mount.Target.TrimEnd('/');
+        var overlapping = GetMounts(next).Where(other => HostPaths.Overlap(other.Target.TrimEnd('/'), path)).ToList();
+        return overlapping.Find(other => other.Target.TrimEnd('/') == path) is { } same ? [same] : overlapping;
+    }
+
+    /// <returns>The folder or volume that has the files of the mount; null if no node can tell what it has.</returns>
+    private static string? FindPlace(DeclaredStack stack, Mount mount)
+    {
+        if (mount.Type == MountType.Bind)
+            return mount.Source!.Contains("{{", StringComparison.Ordinal) ? null : mount.Source;
+        if (mount.Type != MountType.Volume || stack.GetVolumeSpec(mount.Source!) is not { IsLocal: true } volume)
+            return null;
+        var isBound = volume.Options.GetValueOrDefault("o")?.Split(',').Contains("bind") is true;
+        return isBound ? volume.Options.GetValueOrDefault("device") : mount.Source;
+    }
+
+    private static bool IsSamePlace(string? one, string other) =>
+        one is not null
+        && (VolumeNameTemplate.Matches(one.TrimEnd('/'), other.TrimEnd('/')) || VolumeNameTemplate.Matches(other, one));
+
+    private static List<string> FindNodes(Snapshot state, Service service, Mount mount)
+    {
+        var copies = DataInventory
+            .Read(state)
+            .ListCopies(service)
+            .Where(copy => copy.Kind is DataCopyKind.Current or DataCopyKind.HostFolder)
+            .Where(copy => copy.Subject == mount.Source || VolumeNameTemplate.Matches(mount.Source!, copy.Subject));
+        var running = state.GetTasks(service.Id).Where(task => task is { IsLive: true, NodeId: not null });
+        return
+        [
+            .. copies
+                .Select(copy => copy.Node!.Name)
+                .Union(running.Select(task => state.GetNodeName(task.NodeId!.Value))),
+        ];
+    }
+
+    private static string Describe(
+        DeclaredStack after,
+        Service service,
+        Mount mount,
+        Service next,
+        StorageChange change
+    )
+    {
+        var noun = StorageChange.IsFolder(change.From) ? "folder" : "volume";
+        var text =
+            $"{next.FullName} would start without its data at {mount.Target}, which is in {noun} {change.From}. To keep the data, leave that mount as it is.";
+        var target =
+            FindReplacements(next, mount) is [var same] && same.Target.TrimEnd('/') == mount.Target.TrimEnd('/')
+                ? FindPlace(after, same)
+                : null;
+        if (target is null || change.Nodes is not [var node] || VolumeNameTemplate.IsTemplate(target + change.From))
+            return text;
+
+        var create = StorageChange.IsFolder(target) ? $"mkdir -p {target}" : $"docker volume create {target}";
+        return $"{text} To take it along, run 'gantry service scale {service.FullName}=0', then on node {node} "
+            + $"`{create} && cp -a {FormatPath(change.From)}/. {FormatPath(target)}`, and deploy again.";
+    }
+
+    private static string FormatPath(string place) =>
+        StorageChange.IsFolder(place)
+            ? place.TrimEnd('/')
+            : $"\"$(docker volume inspect -f {{{{.Mountpoint}}}} {place})\"";
+}

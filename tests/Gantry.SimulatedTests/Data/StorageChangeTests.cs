@@ -1,0 +1,99 @@
+using Gantry.Cli.Output;
+using Gantry.SimulatedTests.Simulation;
+
+namespace Gantry.SimulatedTests.Data;
+
+/// <summary>A release that gives a service other storage is judged by the files in both.</summary>
+public sealed class StorageChangeTests
+{
+    private const string Database = "/var/lib/postgresql/data";
+    private const string Warning = "would start without its data";
+
+    public enum Verdict
+    {
+        Quiet,
+        Warned,
+        Refused,
+    }
+
+    /// <param name="filled">The storage that has the file, separated by spaces.</param>
+    [Theory]
+    [InlineData($"/srv/a:{Database}", $"data:{Database}", "/srv/a", "rows", Verdict.Refused)]
+    [InlineData($"/srv/a:{Database}", $"/srv/b:{Database}", "/srv/a", "rows", Verdict.Refused)]
+    [InlineData($"/srv/a:{Database}", "data:/var/lib/postgresql", "/srv/a", "rows", Verdict.Refused)]
+    [InlineData($"/srv/a:{Database}", "data:/other", "/srv/a", "rows", Verdict.Refused)]
+    [InlineData($"data:{Database}", $"/srv/b:{Database}", "shop_data", "rows", Verdict.Refused)]
+    [InlineData($"/srv/a:{Database}", $"bound:{Database}", "/srv/a", "rows", Verdict.Refused)]
+    [InlineData("/srv/a:/state", "data:/state", "/srv/a", "PG_VERSION", Verdict.Refused)]
+    [InlineData("/srv/a:/uploads", "data:/uploads", "/srv/a", "photo", Verdict.Warned)]
+    [InlineData("/srv/a:/var/cache/app", "data:/var/cache/app", "/srv/a", "page", Verdict.Quiet)]
+    [InlineData("/srv/a:/app/logs", "/srv/b:/app/logs", "/srv/a", "today", Verdict.Quiet)]
+    [InlineData("/srv/a:/uploads", "data:/other", "/srv/a", "photo", Verdict.Quiet)]
+    [InlineData($"/srv/a:{Database}", $"data:{Database}", "", "rows", Verdict.Quiet)]
+    [InlineData($"/srv/a:{Database}", $"/srv/b:{Database}", "/srv/a /srv/b", "rows", Verdict.Quiet)]
+    [InlineData($"/srv/a:{Database}", $"/srv/./a/:{Database}", "/srv/a", "rows", Verdict.Quiet)]
+    [InlineData($"/srv/b:{Database}", $"bound:{Database}", "/srv/b", "rows", Verdict.Quiet)]
+    public async Task Files_that_would_be_left_for_empty_storage_stop_a_database_and_warn_others(
+        string before,
+        string after,
+        string filled,
+        string file,
+        Verdict expected
+    )
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose(before));
+        foreach (var place in filled.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            Write(cluster["one"], place, file);
+
+        var result = await cluster.DeployAsync("shop", Compose(after), exitCode: expected == Verdict.Refused ? ExitCode.Error : ExitCode.Ok);
+
+        Assert.Equal(expected != Verdict.Quiet, result.Error.Contains(Warning, StringComparison.Ordinal));
+        await cluster.DeployAsync("shop", Compose(after), "--allow-empty-volumes");
+    }
+
+    [Fact]
+    public async Task A_database_moves_from_a_host_folder_to_a_volume_as_the_refusal_says()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose($"/srv/a:{Database}"));
+        Write(cluster["one"], "/srv/a", "rows");
+        var refused = await cluster.DeployAsync("shop", Compose($"data:{Database}"), exitCode: ExitCode.Error);
+        Assert.Contains("'gantry service scale shop_db=0', then on node one `docker volume create shop_data && cp -a /srv/a/. ", refused.Error, StringComparison.Ordinal);
+
+        await cluster.RunAsync("service scale shop_db=0");
+        await cluster["one"].Engine.Volumes.CreateAsync(new("shop_data"), TestContext.Current.CancellationToken);
+        await cluster.RunAsync("deploy shop --yes", ExitCode.Error);
+        Write(cluster["one"], "shop_data", "rows");
+        await cluster.RunAsync("deploy shop --yes");
+
+        Assert.Equal("x", Assert.Single(cluster.RunningContainers()).ReadFile($"{Database}/rows"));
+    }
+
+    [Fact]
+    public async Task A_strict_deploy_refuses_what_would_be_a_warning()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose("/srv/a:/uploads"));
+        Write(cluster["one"], "/srv/a", "photo");
+
+        var refused = await cluster.DeployAsync("shop", Compose("data:/uploads"), "--strict", ExitCode.Error);
+
+        Assert.Contains(Warning, refused.Error, StringComparison.Ordinal);
+    }
+
+    private static void Write(TestNode node, string place, string file)
+    {
+        var folder = place.StartsWith('/') ? node.GetPath(place) : node.GetVolumePath(place, "");
+        File.WriteAllText(Path.Join(Directory.CreateDirectory(folder).FullName, file), "x");
+    }
+
+    private static string Compose(string mount) =>
+        $$"""
+            services:
+              db: {image: 'sim:runs', volumes: ['{{mount}}']}
+            volumes:
+              data: {}
+              bound: {driver_opts: {type: none, o: bind, device: /srv/b} }
+            """;
+}
