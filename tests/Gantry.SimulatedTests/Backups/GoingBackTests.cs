@@ -38,7 +38,10 @@ public sealed partial class GoingBackTests
 
         Assert.Equal("first", ReadOrder(shop));
         Assert.Equal("shop_data\nshop_log", await shop.RunAsync("volume ls -q"));
-        Assert.Matches(@"shop_data .*\n \\_ shop_data\.stale-\S+ +two \(kept", await shop.RunAsync("volume ls --no-trunc"));
+        Assert.Matches(
+            @"shop_data .*\n \\_ shop_data\.stale-\S+ +two \(kept",
+            await shop.RunAsync("volume ls --no-trunc")
+        );
         await shop.RunAsync($"{FindUseCommand(restored.Error)} --yes");
         Assert.Equal("second", ReadOrder(shop));
     }
@@ -49,10 +52,16 @@ public sealed partial class GoingBackTests
         await using var shop = await StartSyncedAsync();
         await shop.RunAsync("stack rm shop --yes");
         await shop.RunAsync("volume rm shop_data shop_log --yes");
-        Assert.Contains("shop_data.standby", await shop.RunAsync("volume rm shop_data --yes", ExitCode.Error), StringComparison.Ordinal);
+        Assert.Contains(
+            "shop_data.standby",
+            await shop.RunAsync("volume rm shop_data --yes", ExitCode.Error),
+            StringComparison.Ordinal
+        );
 
         var refused = await shop.Cluster.DeployAsync("shop", Shop.Compose(Protected), exitCode: ExitCode.Error);
-        foreach (var command in UseCommandRegex().Matches(refused.Error).Select(match => match.Groups[1].Value).Distinct())
+        foreach (
+            var command in UseCommandRegex().Matches(refused.Error).Select(match => match.Groups[1].Value).Distinct()
+        )
             await shop.RunAsync($"{command} --yes");
         await shop.DeployAsync(Protected);
 
@@ -89,7 +98,10 @@ public sealed partial class GoingBackTests
     [InlineData("backup restore shop_db --yes", 2)]
     [InlineData("backup restore shop_data --path order --yes", 1)]
     [InlineData("volume restore shop_data good.tar --force --yes", 1)]
-    public async Task The_standby_copy_follows_a_restore_at_once_and_so_does_a_backup_if_nothing_is_left_to_restore(string restore, int backups)
+    public async Task The_standby_copy_follows_a_restore_at_once_and_so_does_a_backup_if_nothing_is_left_to_restore(
+        string restore,
+        int backups
+    )
     {
         await using var shop = await StartSyncedAsync();
         shop.Write("good");
@@ -99,7 +111,13 @@ public sealed partial class GoingBackTests
         await shop.RunAsync(restore);
         await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
 
-        Assert.Equal("good", await File.ReadAllTextAsync(shop.Cluster["one"].GetVolumePath("shop_data.standby", "order"), TestContext.Current.CancellationToken));
+        Assert.Equal(
+            "good",
+            await File.ReadAllTextAsync(
+                shop.Cluster["one"].GetVolumePath("shop_data.standby", "order"),
+                TestContext.Current.CancellationToken
+            )
+        );
         Assert.Equal(backups, (await shop.ListBackupsAsync()).Count);
         Assert.Empty(await shop.Cluster.ListConditionsAsync());
     }
@@ -116,7 +134,9 @@ public sealed partial class GoingBackTests
         await shop.BackUpAsync();
 
         await shop.RunAsync($"backup restore {good} --yes --detach");
-        await shop.Cluster.AdvanceUntilAsync(() => shop.Cluster["one"].State!.FindVolume("shop_data")!.Restore is not null);
+        await shop.Cluster.AdvanceUntilAsync(() =>
+            shop.Cluster["one"].State!.FindVolume("shop_data")!.Restore is not null
+        );
         shop.Home.PowerOff();
         await shop.Cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
         await shop.RunAsync("volume failover shop_data --yes");
@@ -139,18 +159,39 @@ public sealed partial class GoingBackTests
         await shop.RunAsync($"backup rm {backup} --yes");
     }
 
+    [Fact]
+    public async Task A_restore_under_another_name_advises_no_restore_in_place()
+    {
+        await using var shop = await Shop.StartAsync("{}");
+        var first = await shop.BackUpAsync();
+        await shop.RunAsync("backup restore shop_db --yes");
+        await shop.BackUpAsync();
+
+        var preview = await shop.Cluster.RunAsync("backup restore shop --as staging --dry-run");
+
+        Assert.Contains(
+            $"gantry backup restore {first} --as staging",
+            preview.Out + preview.Error,
+            StringComparison.Ordinal
+        );
+    }
+
     private static async Task<Shop> StartSyncedAsync()
     {
         var shop = await Shop.StartAsync("{}");
         await shop.DeployAsync(Protected);
         await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
-        Assert.Contains((await InspectAsync(shop)).Copies, copy => copy is { Kind: DataCopyKind.Standby, At: not null });
+        Assert.Contains((await InspectAsync(shop)).Copies, copy =>
+            copy is { Kind: DataCopyKind.Standby, At: not null }
+        );
         return shop;
     }
 
-    private static Task<VolumeItem> InspectAsync(Shop shop) => shop.Cluster.GetAsync<VolumeItem>("volume inspect shop_data");
+    private static Task<VolumeItem> InspectAsync(Shop shop) =>
+        shop.Cluster.GetAsync<VolumeItem>("volume inspect shop_data");
 
-    private static string ReadOrder(Shop shop) => Assert.Single(shop.Cluster.RunningContainers()).ReadFile("/data/order");
+    private static string ReadOrder(Shop shop) =>
+        Assert.Single(shop.Cluster.RunningContainers()).ReadFile("/data/order");
 
     private static string FindUseCommand(string output) => UseCommandRegex().Match(output).Groups[1].Value;
 

@@ -36,6 +36,9 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
         var (state, batch) = (change.Tx.State, new NodeOperationBatch(change));
         ApiProblemFactory.ThrowIfRestoring(state);
         var (volumes, warnings) = (new List<RestoredVolume>(), new List<string>());
+
+        // Without the option, the commands in the warnings would replace the data of production.
+        var options = request.As is null ? "" : $" --as {request.As}";
         var placed = selections.ConvertAll(selection => (selection, SelectNode(state, selection, request, change.Now)));
         foreach (var (selection, node) in placed)
         {
@@ -49,8 +52,10 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
             volumes.AddRange(
                 selection.Targets.Select(name => new RestoredVolume(name, node.Name, backup.Id, backup.CreatedAt))
             );
-            warnings.AddRange(FindWarnings(selection));
-            warnings.AddRange(selection.Snapshots.SelectMany(snapshot => FindHistoryWarnings(state, backup, snapshot)));
+            warnings.AddRange(FindWarnings(selection, options));
+            warnings.AddRange(
+                selection.Snapshots.SelectMany(snapshot => FindHistoryWarnings(state, backup, snapshot, options))
+            );
             if (request.As is null)
                 warnings.AddRange(
                     request.Path is { } path ? [DescribeRestart(path)] : FindReplacementWarnings(state, selection)
@@ -186,19 +191,24 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
             : $"Volume {name} is in use, and is restored together with others. Stop its stack first: gantry stack stop STACK";
     }
 
-    private static IEnumerable<string> FindWarnings(BackupSelection selection)
+    private static IEnumerable<string> FindWarnings(BackupSelection selection, string options)
     {
         var backup = selection.Backup;
         if (backup.Drill is { Problem: { } problem })
             yield return $"Backup {backup.Id} has failed its drill. {problem}";
         foreach (var snapshot in selection.Snapshots.Where(snapshot => snapshot.Files == 0))
-            yield return $"Volume {snapshot.Volume} has no files in backup {backup.Id}. To use an earlier one: gantry backup restore {snapshot.Volume} --at TIME";
+            yield return $"Volume {snapshot.Volume} has no files in backup {backup.Id}. To use an earlier one: gantry backup restore {snapshot.Volume} --at TIME{options}";
         if (selection.Snapshots.Exists(snapshot => snapshot.IsDump))
             yield return $"A dump becomes a volume with one file, and is not loaded. To load it, pipe 'gantry backup cat {backup.Id}' into the database's client.";
     }
 
     // The newest backup is often not the wanted one: it may be of a volume that was emptied or created again.
-    private static IEnumerable<string> FindHistoryWarnings(Snapshot state, VolumeBackup backup, BackupSnapshot snapshot)
+    private static IEnumerable<string> FindHistoryWarnings(
+        Snapshot state,
+        VolumeBackup backup,
+        BackupSnapshot snapshot,
+        string options
+    )
     {
         var earlier = state
             .GetAll<VolumeBackup>()
@@ -212,12 +222,12 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
         if (state.IsOtherLineage(backup, snapshot))
             yield return $"Backup {backup.Id} is of another lineage than the current data, which was restored, reset or created again since.";
         else if (earlier.Find(other => other.HasOtherLineage(backup)) is { } last)
-            yield return $"There are earlier backups of another lineage, which may have data that this one lacks. The last has {ByteSizeFormatter.Format(last.Snapshots.Sum(s => s.Bytes))}, from {last.CreatedAt:u}: gantry backup restore {last.Id}";
+            yield return $"There are earlier backups of another lineage, which may have data that this one lacks. The last has {ByteSizeFormatter.Format(last.Snapshots.Sum(s => s.Bytes))}, from {last.CreatedAt:u}: gantry backup restore {last.Id}{options}";
         if (
             earlier.Find(other => other.PrecedesShrink) is { } larger
             && BackupRetention.DescribeShrink(larger, backup) is { } shrink
         )
-            yield return $"{shrink} To use the larger one: gantry backup restore {larger.Id}";
+            yield return $"{shrink} To use the larger one: gantry backup restore {larger.Id}{options}";
     }
 
     private static string DescribeRestart(string path) =>
