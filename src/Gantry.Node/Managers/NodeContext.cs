@@ -27,7 +27,11 @@ internal sealed record NodeContext(ServerSettings Settings, NodePlatform Platfor
     public StoreOpener StoreOpener => new(Settings, Time, Logs);
 
     public DataDirectoryRestorer Restorer =>
-        new(DataDirectory, Version, Time, Logs.CreateLogger<DataDirectoryRestorer>()) { NodeName = Settings.Name };
+        new(DataDirectory, Version, Time, Logs.CreateLogger<DataDirectoryRestorer>())
+        {
+            NodeName = Settings.Name,
+            Engine = Settings.HasWorker ? Platform.Engine : null,
+        };
 
     /// <summary>Returns how full the disk of the data directory is, from 0 to 1; null if that is unknown.</summary>
     public double? GetDiskShare() => HostDiskUsageReader.GetUsedShare(DataDirectory);

@@ -16,6 +16,8 @@ using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Settings;
 using Gantry.Nodes.Settings;
+using Gantry.Worker.Docker;
+using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Session.Https;
 using Microsoft.Extensions.Logging;
 
@@ -45,6 +47,9 @@ internal sealed partial class DataDirectoryRestorer(
 
     /// <summary>The name of this machine. If a manager in the backup has it, the machine takes its place.</summary>
     public string NodeName { get; init; } = "";
+
+    /// <summary>Null if the server runs no worker.</summary>
+    public IEngine? Engine { get; init; }
 
     private string StorePath => Path.Combine(dataDirectory, ServerSettings.StoreFile);
 
@@ -93,6 +98,8 @@ internal sealed partial class DataDirectoryRestorer(
             using var storeLock = DatabaseFile.Acquire(StorePath);
             var worker = new NodeCredentialsStore(dataDirectory).Read();
             ThrowIfUnsuitable(source, existing, worker);
+            if (source.IsCopy && Engine is not null)
+                await ThrowIfSharedAsync(Engine, source.Archive.Manifest.ClusterId, ct);
             await ReplaceAsync(source, key ?? GetLocalKey(), existing, worker, ct);
         }
         catch (Exception ex) when (IsExpected(ex))
@@ -130,6 +137,7 @@ internal sealed partial class DataDirectoryRestorer(
     private static bool IsExpected(Exception ex) =>
         ex
             is BackupException
+                or EngineException
                 or RegistryException
                 or StoreOpenException
                 or StoreUnavailableException
@@ -169,6 +177,21 @@ internal sealed partial class DataDirectoryRestorer(
         if (owner != manifest.ClusterId)
             throw new BackupException(
                 $"It is a backup of cluster {manifest.ClusterId}, but {dataDirectory} belongs to cluster {owner}. Use another machine, or move that directory away."
+            );
+    }
+
+    // The copy would restore into the original's volumes, which have the same names.
+    private static async Task ThrowIfSharedAsync(IEngine engine, string original, CancellationToken ct)
+    {
+        var filter = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={original}");
+        var containers = await engine.Containers.ListAsync(filter, all: true, ct);
+        var volumes = await engine.Volumes.ListAsync(filter, ct);
+        var found = containers
+            .Select(container => $"container {container.Name}")
+            .Concat(volumes.Select(volume => $"volume {volume.Name}"));
+        if (found.FirstOrDefault() is { } first)
+            throw new BackupException(
+                $"A copy needs a machine of its own, but this Docker Engine has {first} of cluster {original}."
             );
     }
 

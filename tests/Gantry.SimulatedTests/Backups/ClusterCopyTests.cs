@@ -46,4 +46,22 @@ public sealed class ClusterCopyTests
         await cluster.RunAsync("cluster resume-copy --yes");
         await cluster.AdvanceUntilAsync(() => alerts.Heartbeats > heartbeats);
     }
+
+    [Fact]
+    public async Task A_copy_refuses_an_engine_that_has_a_volume_of_the_original()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var (backup, copy) = (await cluster.BackUpAsync(), cluster.AddMachine());
+        cluster.WriteFile("key", (await cluster.RunAsync("backup key")).Out);
+        var key = RecoveryKey.ReadFile(cluster.GetClientPath("key"));
+        var labels = new Dictionary<string, string> { ["dev.gantry.cluster"] = backup.Manifest.ClusterId };
+        await copy.Engine.Volumes.CreateAsync(
+            new("shop_data") { Labels = labels },
+            TestContext.Current.CancellationToken
+        );
+
+        var refusal = await Assert.ThrowsAsync<NodeException>(() => copy.StartAsync(backup, key, asCopy: true));
+
+        Assert.Contains("has volume shop_data", refusal.Message, StringComparison.Ordinal);
+    }
 }
