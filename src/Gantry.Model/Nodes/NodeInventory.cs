@@ -11,7 +11,19 @@ public sealed record NodeInventory(IReadOnlyList<InventoryContainer> Containers,
 }
 
 /// <summary>A container in a <see cref="NodeInventory"/>.</summary>
-public sealed record InventoryContainer(TaskId TaskId, string Name);
+public sealed record InventoryContainer(TaskId TaskId, string Name)
+{
+    /// <summary>The full name of its service. Null, like the other members, for an init container and from an earlier version.</summary>
+    public string? Service { get; init; }
+
+    /// <summary>The reference by which it was created.</summary>
+    public string? Image { get; init; }
+
+    public string? ImageId { get; init; }
+
+    /// <summary>The names of its volumes, and the paths of its host folders.</summary>
+    public IReadOnlyList<string>? Storage { get; init; }
+}
 
 /// <summary>A node in a <see cref="NodeInventory"/>.</summary>
 public sealed record InventoryPeer(NodeId Id, string Name, string Address);

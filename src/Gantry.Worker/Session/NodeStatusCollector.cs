@@ -70,9 +70,31 @@ internal sealed class NodeStatusCollector(
             let task = GantryObjectLabels.FindTaskId(container.Labels)
                 ?? GantryObjectLabels.FindTaskId(container.Labels, GantryObjectLabels.InitForTask)
             where task is not null
-            select new InventoryContainer(task.Value, container.Name);
+            select ToInventory(task.Value, container);
         var peers = (mesh?.Nodes ?? []).Select(node => new InventoryPeer(node.Id, node.Name, node.Address));
         return report with { Inventory = new NodeInventory([.. containers], [.. peers]) };
+    }
+
+    private static InventoryContainer ToInventory(TaskId task, ContainerSummary container)
+    {
+        var labels = container.Labels;
+        var found = new InventoryContainer(task, container.Name);
+        if (!labels.ContainsKey(GantryObjectLabels.Task))
+            return found;
+        return found with
+        {
+            Service =
+                $"{labels.GetValueOrDefault(GantryObjectLabels.Stack)}_{labels.GetValueOrDefault(GantryObjectLabels.Service)}",
+            Image = container.Image,
+            ImageId = container.ImageId,
+            Storage =
+            [
+                .. container
+                    .Mounts.Select(mount => mount.Name ?? mount.Source)
+                    .OfType<string>()
+                    .Order(StringComparer.Ordinal),
+            ],
+        };
     }
 
     /// <returns>Null if the engine does not respond.</returns>

@@ -389,6 +389,48 @@ public sealed class RecoveryTests
                 """;
     }
 
+    [Theory]
+    [InlineData("sim:v1", "data:/var/lib/mysql", "", true)]
+    [InlineData("sim:v1", "/srv/data:/var/lib/mysql", "has shop_data in the backup", false)]
+    [InlineData("sim:v2", "data:/var/lib/mysql", "may not be able to read", false)]
+    public async Task A_restored_manager_leaves_a_stack_stopped_whose_storage_or_database_has_changed(
+        string image,
+        string mount,
+        string reason,
+        bool starts
+    )
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.DeployAsync("shop", Compose("sim:v1", "data:/var/lib/mysql", "old"));
+        var copy = cluster["one"].CopyDataDirectory();
+        await cluster.DeployAsync("shop", Compose(image, mount, "new"), "--allow-empty-volumes");
+        await cluster["one"].StopAsync();
+        cluster["one"].ReplaceDataDirectory(copy);
+        await cluster["one"].StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        cluster.History.Clear();
+
+        var status = await cluster.RunAsync("cluster status");
+        await cluster.RunAsync("cluster confirm-restore --yes");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(60));
+
+        Assert.Contains(reason, status.Out, StringComparison.Ordinal);
+        Assert.Equal(starts, cluster.History.Any(container => container.GetVariable("V") == "old"));
+        await cluster.DeployAsync("shop", Compose(image, mount, "new"), "--allow-empty-volumes");
+
+        static string Compose(string image, string mount, string version) =>
+            $$"""
+                services:
+                  db:
+                    image: {{image}}
+                    environment: [V={{version}}]
+                    volumes: ['{{mount}}']
+                    deploy: {placement: {constraints: [node.name == two]} }
+                volumes:
+                  data:
+                """;
+    }
+
     [Fact]
     public async Task The_clone_of_a_manager_does_not_take_its_address()
     {

@@ -34,6 +34,7 @@ internal static class RestoreComparison
                 .. DescribeUnknownNodes(nodes),
                 .. DescribeFormerManagers(restore.FormerManagers ?? [], nodes),
                 .. nodes.Where(HasReported).SelectMany(node => DescribeContainers(state, node)),
+                .. OutdatedStackFinder.Find(state).Values,
                 .. DescribeVolumes(state),
                 .. DescribeMissingBlobs(state, restore, hasBlob),
                 .. DescribeUnfinishedWork(state),
@@ -88,7 +89,7 @@ internal static class RestoreComparison
     private static string DescribeRestart(Snapshot state, ServiceTask task)
     {
         var stack = state.FindStack(task.Stack);
-        if (stack is { IsStopped: true })
+        if (stack is { IsStopped: true } || OutdatedStackFinder.Find(state).ContainsKey(task.Stack))
             return "stay stopped";
         if (stack is not null && stack.Revision != stack.AppliedRevision)
             return $"be replaced by the version that was deployed at {stack.UpdatedAt:u}";

@@ -107,6 +107,12 @@ internal static class RestoreTransitions
 
     private static void Confirm(Transaction tx, ClusterEvent confirmation)
     {
+        foreach (var (name, reason) in OutdatedStackFinder.Find(tx.State))
+        {
+            tx.Put(tx.State.FindStack(name)! with { IsStopped = true });
+            tx.AddEvent(new ClusterEvent(confirmation.At, EventType.StackStopping, reason) { Stack = name });
+        }
+
         var state = tx.State;
         foreach (var volume in state.Volumes)
             tx.Put(RestoredVolumeDecision.AdoptNewerCopies(state, volume));

@@ -1,0 +1,67 @@
+using Gantry.Manager.Orchestration.Dangers;
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Features.RestoreReview;
+
+/// <summary>Finds the stacks whose version in a restored store does not fit their data any more. They stay stopped. Pure.</summary>
+internal static class OutdatedStackFinder
+{
+    /// <returns>By stack: why it stays stopped, and what to do.</returns>
+    public static Dictionary<string, string> Find(Snapshot state)
+    {
+        var newer = state
+            .Nodes.SelectMany(node => node.Inventory?.Containers ?? [])
+            .Where(container => state.Find(container.TaskId) is null)
+            .ToLookup(container => container.Service);
+        Dictionary<string, string> found = [];
+
+        // A revision that is not applied has been deployed since the restore.
+        foreach (var stack in state.Stacks.Where(stack => !stack.IsRemoved && stack.Revision == stack.AppliedRevision))
+        {
+            var services = state
+                .GetServices(stack.Name)
+                .Where(service => !service.IsRemoved && !stack.Stops(service.Name));
+            var differences = services.SelectMany(
+                service => newer[service.FullName],
+                (service, container) => FindDifference(state, service, container)
+            );
+            if (differences.OfType<string>().FirstOrDefault() is { } difference)
+                found[stack.Name] =
+                    $"Stack {stack.Name} stays stopped, because {difference}. Deploy its current files.";
+        }
+
+        return found;
+    }
+
+    private static string? FindDifference(Snapshot state, Service service, InventoryContainer running)
+    {
+        var spec = service.Container;
+        var folders = HostPaths.GetWritable(spec).Where(path => !path.Contains("{{", StringComparison.Ordinal));
+        var left = StorageSharing
+            .GetWritableVolumes(service.Spec)
+            .Where(volume => state.FindVolume(volume)?.Spec.IsPersistent is not false)
+            .Concat(folders.Select(path => path.TrimEnd('/')))
+            .FirstOrDefault(place =>
+                !running.Storage!.Any(used => VolumeNameTemplate.Matches(place, used.TrimEnd('/')))
+            );
+        if (left is not null)
+            return $"{service.FullName} has {left} in the backup, which its running container no longer mounts";
+
+        var isDatabase = spec
+            .Mounts.Concat(DeclaredStack.GetVolumeMounts(service))
+            .Any(mount => !mount.ReadOnly && DatabaseImage.MayBeIn(spec, mount));
+        if (
+            isDatabase
+            && !HasImage(running, spec.Image, state.FindRevision(service.Id, service.Revision)?.ImageIdentity)
+        )
+            return $"{service.FullName} runs {running.Image}, whose data {spec.Image} from the backup may not be able to read";
+        return null;
+    }
+
+    private static bool HasImage(InventoryContainer running, string name, string? identity) =>
+        running.Image == name || (identity is not null && (running.Image == identity || running.ImageId == identity));
+}
