@@ -17,6 +17,9 @@ internal sealed record ProjectOutline(string File, string? Name, IReadOnlySet<st
     /// <summary>The keys of the secrets that are named after the stack.</summary>
     public IReadOnlyList<string> Secrets { get; init; } = [];
 
+    /// <summary>The keys of the volumes that are named after the stack. Empty if the files are not valid.</summary>
+    public IReadOnlyList<string> Volumes { get; init; } = [];
+
     /// <summary>Finds the project of the options, or else that of the working directory.</summary>
     /// <returns>Null if there is none, or if it cannot be read twice, like a pipe.</returns>
     public static async Task<ProjectOutline?> FindAsync(
@@ -54,6 +57,7 @@ internal sealed record ProjectOutline(string File, string? Name, IReadOnlySet<st
             return new(files[0], names?.Name is { Length: > 0 } name ? name : null, (names?.Services ?? []).ToHashSet())
             {
                 Secrets = names?.Secrets ?? [],
+                Volumes = gathered.Reading is ComposeReadResult.ValidStack(var valid, _) ? ListVolumeKeys(valid) : [],
                 OverrideFile = files is [_, var second] && DefaultComposeFileNames.IsOverride(second) ? second : null,
             };
         }
@@ -83,6 +87,13 @@ internal sealed record ProjectOutline(string File, string? Name, IReadOnlySet<st
             [.. stack.Services.Select(service => service.Name), .. stack.OmittedServices ?? []],
             [.. secrets]
         );
+    }
+
+    private static List<string> ListVolumeKeys(StackSpec stack)
+    {
+        var prefix = $"{stack.Name}_";
+        var own = stack.Volumes.Where(volume => volume.Name.StartsWith(prefix, StringComparison.Ordinal));
+        return [.. own.Select(volume => volume.Name[prefix.Length..])];
     }
 
     private static bool IsRegularFile(string path) =>

@@ -163,6 +163,8 @@ internal static class DeployCommand
     )
     {
         new ChangeSubmitter(context).CheckOptions();
+        if (requestBuilder is { HasExplicitName: false, Target: { } target })
+            await RenamedProjectCheck.RunAsync(context, target, ct);
         var (stack, request) = await requestBuilder.GatherAsync(isDryRun: false, ct);
         var submitter = new ChangeSubmitter(context)
         {

@@ -43,6 +43,9 @@ internal sealed class DeployRequestBuilder(
     /// <summary>The stack and cluster that the project is deployed to; null if the caller has chosen them by itself.</summary>
     public ProjectTarget? Target { get; init; }
 
+    /// <summary>Whether an option or an argument names the stack.</summary>
+    public bool HasExplicitName => stack is not null || context.Get(options.ProjectName) is not null;
+
     /// <summary>Read instead of the files that the options name.</summary>
     public ComposeFileOptions? Files { get; init; }
 

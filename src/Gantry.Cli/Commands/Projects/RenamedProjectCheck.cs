@@ -1,0 +1,88 @@
+using Gantry.Cli.Output;
+using Gantry.Client.Routes;
+using Gantry.Model.Api;
+using Gantry.Model.Deployments;
+
+namespace Gantry.Cli.Commands.Projects;
+
+/// <summary>
+/// Asks before a project becomes a new stack only because its folder was renamed. Under Compose, too, it would leave its named
+/// volumes behind, but here its relative mounts are volumes as well.
+/// </summary>
+internal sealed class RenamedProjectCheck(CommandContext context, ProjectOutline project, string stack)
+{
+    /// <summary>Without a terminal, or with <c>--yes</c>, it only warns.</summary>
+    /// <param name="target">Its name must not come from an option or an argument.</param>
+    /// <exception cref="CliException">The user has declined.</exception>
+    public static async Task RunAsync(CommandContext context, ProjectTarget target, CancellationToken ct)
+    {
+        if (target is not { Remembered: null, Project: { } project } || !IsNamedAfterFolder(project, target.Stack))
+            return;
+        if (await new RenamedProjectCheck(context, project, target.Stack).FindEarlierStackAsync(ct) is not { } earlier)
+            return;
+
+        var message =
+            $"This project looks like stack {earlier}, but its folder now names it {target.Stack}. A new stack starts without the data of {earlier}. "
+            + $"To keep that name and its data, put `name: {earlier}` at the top of the compose file. To take over one volume, give it `name: {earlier}_VOLUME`.";
+        if (!context.IsInteractive || context.Get(context.Common.Yes))
+        {
+            context.Printer.WriteWarning(message);
+            return;
+        }
+
+        if (!await context.Printer.ConfirmAsync($"{message} Create {target.Stack} anyway?", ct))
+            throw new CliException(ExitCode.Error, "Cancelled. Nothing was changed.");
+    }
+
+    private static bool IsNamedAfterFolder(ProjectOutline project, string stack) =>
+        KeepLettersAndDigits(Path.GetFileName(Path.GetDirectoryName(project.File)) ?? "")
+        == KeepLettersAndDigits(stack);
+
+    private static string KeepLettersAndDigits(string name) =>
+        string.Concat(name.ToLowerInvariant().Where(char.IsAsciiLetterOrDigit));
+
+    private async Task<string?> FindEarlierStackAsync(CancellationToken ct)
+    {
+        // A stack with volumes exists already, or was restored under this name.
+        var volumes = (await context.Api.CallAsync(VolumeApi.List, ct)).Items;
+        if (volumes.Any(volume => volume.Name.StartsWith($"{stack}_", StringComparison.Ordinal)))
+            return null;
+
+        var moved = new ProjectMemoryFile(context.Environment)
+            .Load()
+            .Targets.Where(target =>
+                target.IsOn(context.Target) && target.Stack == target.Project && !File.Exists(target.File)
+            )
+            .Select(target => target.Stack)
+            .ToList();
+        var kept = volumes.Where(volume => volume.Kept).ToList();
+        if (moved.Count + kept.Count == 0)
+            return null;
+
+        var deployments = (await context.Api.CallAsync(DeploymentApi.List.WithQuery("brief", true), ct)).Items;
+        var last = deployments
+            .Where(deployment => deployment is { Kind: DeploymentTrigger.Deploy, Services.Count: > 0 })
+            .DistinctBy(deployment => deployment.Stack)
+            .ToList();
+        if (last.Exists(deployment => deployment.Stack == stack))
+            return null;
+        return last.FindAll(HasOwnServices)
+            .Select(deployment => deployment.Stack)
+            .FirstOrDefault(name => moved.Contains(name) || HasOwnVolumes(name, kept));
+    }
+
+    // Services of inactive profiles were not deployed.
+    private bool HasOwnServices(Deployment deployment) =>
+        deployment.Services.All(service => project.Services.Contains(service.Service));
+
+    private bool HasOwnVolumes(string earlier, List<VolumeItem> kept)
+    {
+        var names = kept.ConvertAll(volume => volume.Name);
+        var left = names.FindAll(name => name.StartsWith($"{earlier}_", StringComparison.Ordinal));
+
+        // The names of unnamed volumes and of relative mounts have dots.
+        var declared = left.Select(name => name[(earlier.Length + 1)..])
+            .Where(key => !key.Contains('.', StringComparison.Ordinal));
+        return left.Count > 0 && declared.All(project.Volumes.Contains);
+    }
+}
