@@ -99,6 +99,9 @@ public sealed record AssignedTask(
     /// <summary>The ports of its routes and sidecars, for <see cref="ObservedTaskStatus.Ports"/>; null without any.</summary>
     public IReadOnlyList<int>? RoutePorts { get; init; }
 
+    /// <summary>The names and kinds of the dangers that its stack's revision has accepted; null for none, and once it is prepared.</summary>
+    public IReadOnlyList<string>? AcceptedDangers { get; init; }
+
     /// <summary>How many running tasks use its network. One of them may be what listens on <see cref="RoutePort"/>.</summary>
     public int NetworkSidecars { get; init; }
 

@@ -72,16 +72,23 @@ internal sealed class DangerGuard(RequestContext call, IReadOnlyList<VolumeDiskU
         // The deploy has already warned of each volume that it leaves.
         var folders = leaving.Where(suspect => StorageChange.IsFolder(suspect.Subject));
         var warnings = folders.ExceptBy(dangers.Select(danger => danger.Subject), suspect => suspect.Subject);
-        return outcome.WithWarnings([new(WarningGroup.Dangers, [.. dangers.Select(Describe), .. warnings.Select(suspect => suspect.Message)])]) with { Dangers = open };
+        return outcome.WithWarnings([
+            new(WarningGroup.Dangers, [.. dangers.Select(Describe), .. warnings.Select(suspect => suspect.Message)]),
+        ]) with
+        {
+            Dangers = open,
+        };
     }
 
     // The release meets some dangers only later.
     private void StoreAccepted(Transaction tx, string name)
     {
-        if (call.AcceptedDangers.Count == 0 || tx.State.FindStack(name) is not { } stack)
-            return;
-        if (stack.Revision != stack.AppliedRevision && tx.State.FindStackRevision(name, stack.Revision) is { } revision)
-            tx.Put(revision with { AcceptedDangers = call.AcceptedDangers });
+        List<string> accepted = [.. call.AcceptedDangers, .. call.AcceptedKinds];
+        if (
+            accepted.Count > 0
+            && tx.State.FindStackRevision(name, tx.State.FindStack(name)?.Revision ?? 0) is { } revision
+        )
+            tx.Put(revision with { AcceptedDangers = [.. accepted.Union(revision.AcceptedDangers ?? [])] });
     }
 
     private bool IsAccepted(Danger danger) =>

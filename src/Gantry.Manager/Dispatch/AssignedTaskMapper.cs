@@ -1,6 +1,7 @@
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Services;
+using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
 using Gantry.Wire;
@@ -37,6 +38,7 @@ internal static class AssignedTaskMapper
             StartTimeout = FindStartTimeout(task, service),
             RoutePort = service is null ? null : state.FindMainPort(service),
             RoutePorts = service is null ? null : FindWatchedPorts(state, service),
+            AcceptedDangers = FindAcceptedDangers(state, task, stack),
             NetworkSidecars = CountNetworkSidecars(state, service, task),
             IsOnlyReplica = IsOnlyReplica(service),
             KeepsAnonymousVolumes = task.Run is null,
@@ -184,6 +186,11 @@ internal static class AssignedTaskMapper
         && !IsLosingVolume(state, task)
         && !ServingTaskSelector.SkipsDrain(state, task)
             ? service.Release.EffectiveDrain
+            : null;
+
+    private static IReadOnlyList<string>? FindAcceptedDangers(Snapshot state, ServiceTask task, Stack? stack) =>
+        task.State < TaskState.Ready && stack is not null
+            ? state.FindStackRevision(stack.Name, stack.AppliedRevision)?.AcceptedDangers
             : null;
 
     private static string? FindHostContainer(Snapshot state, ServiceTask task) =>

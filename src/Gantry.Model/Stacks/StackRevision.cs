@@ -44,7 +44,7 @@ public sealed record StackRevision(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPartial { get; init; }
 
-    /// <summary>The names of the dangers that its deploy has accepted, for those that only its release meets. Null: none.</summary>
+    /// <summary>The names and kinds of the dangers that were accepted for it, for those that only its release meets. Null: none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? AcceptedDangers { get; init; }
 

@@ -7,6 +7,7 @@ using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
+using Gantry.Worker.Volumes;
 using Microsoft.Extensions.Logging;
 using Mount = Gantry.Model.Services.Mount;
 
@@ -112,7 +113,9 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
         // Without a stop signal, the engine takes any signal for a request to stop, and thaws a paused container.
         var signal = task.Container.StopSignal ?? (image.Config?.StopSignal is { Length: > 0 } own ? own : "SIGTERM");
         var mounted = task with { Container = task.Container with { StopSignal = signal } };
-        foreach (var path in GetAnonymousPaths(task, image))
+        var paths = GetAnonymousPaths(task, image).ToList();
+        await new LeftDatabaseCheck(context.Engine, context.Volumes, context.Self.Id).RunAsync(task, paths, ct);
+        foreach (var path in paths)
             mounted = await MountAnonymousAsync(mounted, path, onWaiting, ct);
         var prepared = await context.Volumes.MountAsync(
             mounted.Container.GetVolumeNames(),

@@ -1,10 +1,11 @@
+using System.Text.RegularExpressions;
 using Gantry.Cli.Output;
 using Gantry.SimulatedTests.Simulation;
 
 namespace Gantry.SimulatedTests.Data;
 
 /// <summary>A release that gives a service other storage is judged by the files in both.</summary>
-public sealed class StorageChangeTests
+public sealed partial class StorageChangeTests
 {
     private const string Database = "/var/lib/postgresql/data";
     private const string Warning = "would start without its data";
@@ -46,7 +47,11 @@ public sealed class StorageChangeTests
         foreach (var place in filled.Split(' ', StringSplitOptions.RemoveEmptyEntries))
             Write(cluster["one"], place, file);
 
-        var result = await cluster.DeployAsync("shop", Compose(after), exitCode: expected == Verdict.Refused ? ExitCode.Error : ExitCode.Ok);
+        var result = await cluster.DeployAsync(
+            "shop",
+            Compose(after),
+            exitCode: expected == Verdict.Refused ? ExitCode.Error : ExitCode.Ok
+        );
 
         Assert.Equal(expected != Verdict.Quiet, result.Error.Contains(Warning, StringComparison.Ordinal));
         await cluster.DeployAsync("shop", Compose(after), "--allow-empty-volumes");
@@ -59,7 +64,11 @@ public sealed class StorageChangeTests
         await cluster.DeployAsync("shop", Compose($"/srv/a:{Database}"));
         Write(cluster["one"], "/srv/a", "rows");
         var refused = await cluster.DeployAsync("shop", Compose($"data:{Database}"), exitCode: ExitCode.Error);
-        Assert.Contains("'gantry service scale shop_db=0', then on node one `docker volume create shop_data && cp -a /srv/a/. ", refused.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "'gantry service scale shop_db=0', then on node one `docker volume create shop_data && cp -a /srv/a/. ",
+            refused.Error,
+            StringComparison.Ordinal
+        );
 
         await cluster.RunAsync("service scale shop_db=0");
         await cluster["one"].Engine.Volumes.CreateAsync(new("shop_data"), TestContext.Current.CancellationToken);
@@ -76,11 +85,42 @@ public sealed class StorageChangeTests
         await using var cluster = await TestCluster.StartAsync();
         await cluster.DeployAsync("shop", Compose("/srv/a:/uploads"));
         Write(cluster["one"], "/srv/a", "photo");
+        const string Next = "{services: {db: {image: 'sim:runs', volumes: ['data:/uploads']}}, volumes: {data: {}}}";
 
-        var refused = await cluster.DeployAsync("shop", Compose("data:/uploads"), "--strict", ExitCode.Error);
+        var refused = await cluster.DeployAsync("shop", Next, "--strict", ExitCode.Error);
 
         Assert.Contains(Warning, refused.Error, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("PG_VERSION", true)]
+    [InlineData("notes", false)]
+    public async Task An_image_with_its_volume_at_another_path_does_not_replace_a_database_unasked(
+        string file,
+        bool isRefused
+    )
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        cluster["one"].Engine.AddRemoteImage("pg:17", new() { Content = "17", Volumes = [Database] });
+        cluster["one"].Engine.AddRemoteImage("pg:18", new() { Content = "18", Volumes = ["/var/lib/postgresql"] });
+        await cluster.DeployAsync("shop", "services: {db: {image: 'pg:17'}}");
+        var old = Assert.Single(cluster.RunningContainers());
+        old.WriteFile($"{Database}/{file}", "17");
+
+        var result = await cluster.DeployAsync(
+            "shop",
+            "services: {db: {image: 'pg:18'}}",
+            exitCode: isRefused ? ExitCode.DeploymentFailed : ExitCode.Ok
+        );
+
+        Assert.Equal(isRefused, Assert.Single(cluster.RunningContainers()).Id == old.Id);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        await cluster.RunAsync($"deploy shop --yes {AcceptRegex().Match(result.Error).Value}");
+        Assert.NotEqual(old.Id, Assert.Single(cluster.RunningContainers()).Id);
+    }
+
+    [GeneratedRegex(@"--accept \S+@[0-9a-f]+")]
+    private static partial Regex AcceptRegex();
 
     private static void Write(TestNode node, string place, string file)
     {

@@ -42,6 +42,9 @@ internal sealed partial record SimulatedImage
     /// <summary>The TCP ports of its <c>EXPOSE</c> instructions.</summary>
     public IReadOnlyList<int> ExposedPorts { get; init; } = [];
 
+    /// <summary>The paths of its <c>VOLUME</c> instructions.</summary>
+    public IReadOnlyList<string> Volumes { get; init; } = [];
+
     /// <summary>Lines that the process writes when it starts.</summary>
     public IReadOnlyList<string> Output { get; init; } = [];
 

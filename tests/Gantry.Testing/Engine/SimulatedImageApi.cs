@@ -54,7 +54,12 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
                 Size = Bytes,
                 Os = "linux",
                 Architecture = "amd64",
-                Config = new ContainerConfig(),
+                Config = new ContainerConfig
+                {
+                    Volumes = found.Volumes is []
+                        ? null
+                        : found.Volumes.ToDictionary(path => path, _ => new EmptyObject()),
+                },
             };
         }
     }
