@@ -1,3 +1,5 @@
+using Gantry.Model.Ids;
+
 namespace Gantry.Model.Api;
 
 /// <summary>A risk to data, for which a change is refused unless it is accepted by name. See docs/dangers.md.</summary>
@@ -14,6 +16,17 @@ public sealed record Danger(string Kind, string Subject, string Name, string Mes
     public const string NoBackup = "no-backup";
 
     public const string AcceptParameter = "accept";
+
+    /// <summary>Returns the <see cref="Name"/> of a danger.</summary>
+    /// <param name="data">Identifies the data that it is about; empty if that is unknown.</param>
+    public static string FormatName(string kind, string subject, string data)
+    {
+        const int TagLength = 6;
+        var tag = data.Length == 0 ? "" : $"@{StableHash.ComputeSha256Hex(data)[..TagLength]}";
+
+        // The name must pass a shell, and a list with commas.
+        return $"{kind}:{string.Concat(subject.Select(c => char.IsLetterOrDigit(c) || "_./".Contains(c) ? c : '-'))}{tag}";
+    }
 
     public static ApiProblem ToProblem(IReadOnlyList<Danger> dangers) =>
         new(

@@ -14,8 +14,6 @@ namespace Gantry.Worker.Volumes;
 /// </summary>
 internal sealed class LeftDatabaseCheck(IEngine engine, NodeVolumeProvisioner volumes, NodeId node)
 {
-    private const int TagLength = 6;
-
     /// <param name="paths">Where the task gets volumes without a name.</param>
     /// <exception cref="EngineException">It would get a new one, and leave one with a database.</exception>
     public async Task RunAsync(AssignedTask task, IReadOnlyList<string> paths, CancellationToken ct)
@@ -32,8 +30,7 @@ internal sealed class LeftDatabaseCheck(IEngine engine, NodeVolumeProvisioner vo
 
         foreach (var left in own.Where(volume => IsLeft(task, paths, volume) && HasDatabase(volume)))
         {
-            var name =
-                $"{Danger.EmptyStart}:{task.Stack}_{task.Service}@{StableHash.ComputeSha256Hex(left.Name.Split('.')[^1])[..TagLength]}";
+            var name = Danger.FormatName(Danger.EmptyStart, $"{task.Stack}_{task.Service}", GetPath(left));
             if (task.AcceptedDangers?.Contains(name) is true || !await WasInUseAsync(left, added, ct))
                 continue;
             var template = AnonymousVolume.GetNameTemplate($"{task.Stack}_{task.Service}", GetPath(left));

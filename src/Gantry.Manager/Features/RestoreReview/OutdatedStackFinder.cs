@@ -1,4 +1,3 @@
-using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Nodes;
@@ -52,7 +51,7 @@ internal static class OutdatedStackFinder
             return $"{service.FullName} has {left} in the backup, which its running container no longer mounts";
 
         var isDatabase = spec
-            .Mounts.Concat(DeclaredStack.GetVolumeMounts(service))
+            .Mounts.Concat(MountCoverage.GetVolumeMounts(service))
             .Any(mount => !mount.ReadOnly && DatabaseImage.MayBeIn(spec, mount));
         if (
             isDatabase

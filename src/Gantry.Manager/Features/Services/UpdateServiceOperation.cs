@@ -114,7 +114,10 @@ internal sealed class UpdateServiceOperation(
         var message =
             $"{name} would get image {upgrade.Next.Container.Image} without a backup from just before. "
             + $"Deploy that image in the compose file, or first run 'gantry backup run {name}'.";
-        return outcome with { Suspects = [upgrade.ToDanger(message)] };
+        return outcome with
+        {
+            Suspects = [new SuspectedDanger(Danger.NoBackup, name, message) { CopyId = upgrade.Next.Container.Image }],
+        };
     }
 
     // The image and the environment control what a container does with its access to the node.

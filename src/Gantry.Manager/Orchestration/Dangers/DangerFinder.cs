@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
@@ -69,7 +70,7 @@ internal static class DangerFinder
         Service service
     )
     {
-        var dropped = DeclaredStack
+        var dropped = MountCoverage
             .GetVolumeMounts(service)
             .Select(mount => mount.Source!)
             .Where(template => !after.Mounts(template));

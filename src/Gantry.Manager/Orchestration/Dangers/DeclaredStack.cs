@@ -45,20 +45,6 @@ internal sealed record DeclaredStack(
             ? ServiceSpec.MaxReplicas
             : service.Overrides.Replicas ?? service.FileSpec.Autoscale?.Max ?? service.FileSpec.Replicas;
 
-    /// <summary>Returns the mounts of a service's volumes, including those without a name in the file.</summary>
-    public static IEnumerable<Mount> GetVolumeMounts(Service service) =>
-        service
-            .FileSpec.Container.Mounts.Where(mount => mount is { Type: MountType.Volume, Source: not null })
-            .Concat(
-                service
-                    .GetAnonymousPaths(service.FileSpec.Container)
-                    .Select(path => new Mount(
-                        MountType.Volume,
-                        AnonymousVolume.GetNameTemplate(service.FullName, path),
-                        path
-                    ))
-            );
-
     /// <summary>Returns the stack as it would be with these services and volumes in place of those of the same names.</summary>
     public DeclaredStack With(StackSpec part) =>
         this with
@@ -78,7 +64,9 @@ internal sealed record DeclaredStack(
     public Service? Find(string service) => Services.FirstOrDefault(candidate => candidate.Name == service);
 
     public bool Mounts(string volume) =>
-        Services.SelectMany(GetVolumeMounts).Any(mount => VolumeNameTemplate.Matches(mount.Source!, volume));
+        Services
+            .SelectMany(MountCoverage.GetVolumeMounts)
+            .Any(mount => VolumeNameTemplate.Matches(mount.Source!, volume));
 
     /// <param name="name">A name or a name template.</param>
     public VolumeSpec GetVolumeSpec(string name) =>

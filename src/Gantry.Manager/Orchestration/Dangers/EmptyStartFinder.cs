@@ -57,7 +57,7 @@ internal static class EmptyStartFinder
             var old = before.Find(service.Name);
             if (old is null)
                 continue;
-            foreach (var mount in DeclaredStack.GetVolumeMounts(service))
+            foreach (var mount in MountCoverage.GetVolumeMounts(service))
             {
                 if (FindMovedDataFolder(old, service, mount) is { } danger)
                     yield return danger;
@@ -68,7 +68,7 @@ internal static class EmptyStartFinder
     private static SuspectedDanger? FindMovedDataFolder(Service old, Service service, Mount mount)
     {
         var hasPostgresFolder = HasPostgresFolder(service, mount);
-        var previous = DeclaredStack
+        var previous = MountCoverage
             .GetVolumeMounts(old)
             .Where(other => other.Source == mount.Source && (other.Target == mount.Target || hasPostgresFolder))
             .MaxBy(other => other.Target == mount.Target);
@@ -180,7 +180,7 @@ internal static class EmptyStartFinder
                 continue;
 
             // A dump does not say from which volume it is, so it counts only if the service has none of them left.
-            var volumes = DeclaredStack
+            var volumes = MountCoverage
                 .GetVolumeMounts(service)
                 .Where(mount => !mount.ReadOnly)
                 .Select(mount => mount.Source!)

@@ -117,7 +117,7 @@ internal static class SecondWriterFinder
     private static IEnumerable<Writer> GetWriters(DeclaredStack stack, Service service)
     {
         var container = service.Spec.Container;
-        return DeclaredStack
+        return MountCoverage
             .GetVolumeMounts(service)
             .Concat(container.Mounts.Where(IsFixedFolder))
             .Where(mount => !mount.ReadOnly)

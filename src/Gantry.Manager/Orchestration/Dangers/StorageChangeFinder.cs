@@ -43,7 +43,7 @@ internal static class StorageChangeFinder
         var container = service.FileSpec.Container;
         var paths = HostPaths.GetWritable(container).Except(service.FileSpec.Placement.SharedFolders ?? []).ToList();
         var folders = container.Mounts.Where(mount => mount.Type == MountType.Bind && paths.Contains(mount.Source!));
-        var volumes = DeclaredStack
+        var volumes = MountCoverage
             .GetVolumeMounts(service)
             .Where(mount => ProjectVolumeName.Parse(mount.Source!) is null);
         return folders.Concat(volumes).Where(mount => !mount.ReadOnly && !IsDisposable(container, mount));
@@ -91,7 +91,7 @@ internal static class StorageChangeFinder
     private static IEnumerable<Mount> GetMounts(Service service) =>
         service
             .FileSpec.Container.Mounts.Where(mount => mount.Type != MountType.Volume)
-            .Concat(DeclaredStack.GetVolumeMounts(service));
+            .Concat(MountCoverage.GetVolumeMounts(service));
 
     /// <summary>Returns the mount at the same path, or else those above and below it.</summary>
     private static List<Mount> FindReplacements(Service next, Mount mount)

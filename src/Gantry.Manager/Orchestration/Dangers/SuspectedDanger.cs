@@ -1,7 +1,6 @@
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
-using Gantry.Model.Ids;
 using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Orchestration.Dangers;
@@ -9,8 +8,6 @@ namespace Gantry.Manager.Orchestration.Dangers;
 /// <summary>A danger that the state shows. It may depend on what is in the volume, which only its nodes know. Pure.</summary>
 internal sealed record SuspectedDanger(string Kind, string Subject, string Message)
 {
-    private const int TagLength = 6;
-
     /// <summary>It is no danger if the nodes say that the volume is empty.</summary>
     public bool NeedsData { get; init; }
 
@@ -53,11 +50,7 @@ internal sealed record SuspectedDanger(string Kind, string Subject, string Messa
     public Danger ToDanger(Snapshot state)
     {
         var data = CopyId ?? string.Join(' ', GetLineages(state).Order(StringComparer.Ordinal));
-        var tag = data.Length == 0 ? "" : $"@{StableHash.ComputeSha256Hex(data)[..TagLength]}";
-
-        // The name must pass a shell, and a list with commas.
-        var subject = string.Concat(Subject.Select(c => char.IsLetterOrDigit(c) || "_./".Contains(c) ? c : '-'));
-        return new Danger(Kind, Subject, $"{Kind}:{subject}{tag}", Message);
+        return new Danger(Kind, Subject, Danger.FormatName(Kind, Subject, data), Message);
     }
 
     // The volume of a removed stack has no record.

@@ -40,7 +40,7 @@ internal static class VolumeSwitchFinder
     {
         foreach (var service in before.Services)
         {
-            foreach (var mount in DeclaredStack.GetVolumeMounts(service).Where(mount => !mount.ReadOnly))
+            foreach (var mount in MountCoverage.GetVolumeMounts(service).Where(mount => !mount.ReadOnly))
             {
                 var next = FindSuccessor(before, after, service, mount);
                 if (next is null)
@@ -65,7 +65,7 @@ internal static class VolumeSwitchFinder
     private static bool IsOnlyForJobs(DeclaredStack stack, Mount mount) =>
         stack
             .Services.Where(service => !service.FileSpec.Mode.IsJob)
-            .SelectMany(DeclaredStack.GetVolumeMounts)
+            .SelectMany(MountCoverage.GetVolumeMounts)
             .All(other => !Overlaps(other.Source!, mount.Source!));
 
     // Compose files have no way to say that a service was renamed.
@@ -101,7 +101,7 @@ internal static class VolumeSwitchFinder
         if (volumes.Count == 0)
             return null;
 
-        var moved = DeclaredStack.GetVolumeMounts(next).FirstOrDefault(other => Overlaps(other.Source!, source));
+        var moved = MountCoverage.GetVolumeMounts(next).FirstOrDefault(other => Overlaps(other.Source!, source));
         return new VolumeSwitch(next.FullName, path, source, volumes, replacement)
         {
             NewPath = moved?.Target,

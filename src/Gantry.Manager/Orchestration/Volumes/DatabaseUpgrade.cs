@@ -1,4 +1,3 @@
-using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
@@ -17,7 +16,7 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
     /// <summary>Whether a backup must come first. A database that is down does not wait: the new image may be the repair.</summary>
     public bool NeedsBackup => HasPolicy && IsInVolume && State.GetTasks(Service.Id).Any(task => task.IsInService);
 
-    private bool IsInVolume => DeclaredStack.GetVolumeMounts(Service).Any(mount => HasDatabase(Service, mount));
+    private bool IsInVolume => MountCoverage.GetVolumeMounts(Service).Any(mount => HasDatabase(Service, mount));
 
     private bool HasPolicy
     {
@@ -37,7 +36,7 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
             return null;
         if (service.Container.GetImage() == next.Container.GetImage())
             return null;
-        var mounts = DeclaredStack
+        var mounts = MountCoverage
             .GetVolumeMounts(service)
             .Concat(service.Container.Mounts.Where(m => m.Type == MountType.Bind));
         return mounts.Any(mount => HasDatabase(service, mount)) ? new DatabaseUpgrade(state, service, next) : null;
@@ -62,9 +61,8 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
             + $"'gantry service scale {service.FullName}=0' and 'gantry backup restore {copy.Name}', and deploy {image}.";
     }
 
-    /// <summary>Returns the danger of going on without a backup. Its name is valid only for this image.</summary>
-    public SuspectedDanger ToDanger(string message) =>
-        new(Danger.NoBackup, Service.FullName, message) { CopyId = Next.Container.Image };
+    /// <summary>Returns the name that accepts going on without a backup. It is valid only for this image.</summary>
+    public string GetDangerName() => Danger.FormatName(Danger.NoBackup, Service.FullName, Next.Container.Image);
 
     public bool HasRecentBackup(DateTimeOffset now) => FindNewestBackup()?.At > now - RecentBackupAge;
 

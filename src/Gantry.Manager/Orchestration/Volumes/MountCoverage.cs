@@ -14,6 +14,20 @@ internal static class MountCoverage
             .GetVolumes(service.Spec.Container)
             .Except(service.Spec.Container.GetVolumeNames().Except(StorageSharing.GetWritableVolumes(service.Spec)));
 
+    /// <summary>Returns the mounts of a service's volumes, including those without a name in the file.</summary>
+    public static IEnumerable<Mount> GetVolumeMounts(Service service) =>
+        service
+            .FileSpec.Container.Mounts.Where(mount => mount is { Type: MountType.Volume, Source: not null })
+            .Concat(
+                service
+                    .GetAnonymousPaths(service.FileSpec.Container)
+                    .Select(path => new Mount(
+                        MountType.Volume,
+                        AnonymousVolume.GetNameTemplate(service.FullName, path),
+                        path
+                    ))
+            );
+
     /// <summary>Returns the names or templates of the volumes whose files a policy saves.</summary>
     public static IReadOnlyList<string> GetSaved(Service service, VolumeBackupPolicy policy) =>
         policy.Volumes ?? (policy.Dump is null ? [.. service.GetVolumes(service.Spec.Container)] : []);

@@ -1,6 +1,5 @@
 using Gantry.Manager.Orchestration.Reconcile.Jobs;
 using Gantry.Manager.Orchestration.Reconcile.Restarts;
-using Gantry.Manager.Orchestration.Reconcile.Stacks;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Deployments;
@@ -114,13 +113,30 @@ internal static class DeploymentProgressRecorder
             );
     }
 
+    /// <summary>Shows in a deployment which backups its revision waits for, if any.</summary>
+    private static void RecordAwaitedBackups(Transaction tx, Stack stack, Deployment deployment)
+    {
+        if (stack.UpgradeBackup is not { } awaited || deployment.Services.Count > 0)
+            return;
+        var waiting = awaited.Services.Select(name => new ServiceDeploymentProgress(
+            name,
+            DeploymentState.Running,
+            Wanted: tx.State.FindService(stack.Name, name)?.WantedReplicas ?? 0,
+            Done: 0
+        )
+        {
+            Blocked = "backing up its data before it gets the new image",
+        });
+        tx.Put(deployment with { Services = [.. waiting] });
+    }
+
     private static void Follow(ReconcileContext context, Deployment deployment)
     {
         var state = context.Tx.State;
         var stack = state.FindStack(deployment.Stack);
         if (stack is not null && stack.AppliedRevision < deployment.ToRevision)
         {
-            UpgradeBackupGate.RecordProgress(context.Tx, stack, deployment);
+            RecordAwaitedBackups(context.Tx, stack, deployment);
             FailIfNameIsTaken(context, stack, deployment);
             return;
         }

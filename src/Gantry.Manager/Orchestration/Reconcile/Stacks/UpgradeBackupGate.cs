@@ -25,23 +25,6 @@ internal static class UpgradeBackupGate
         return awaited is { EndedAt: null } or { Problem: not null };
     }
 
-    /// <summary>Shows in a deployment which backups its revision waits for, if any.</summary>
-    public static void RecordProgress(Transaction tx, Stack stack, Deployment deployment)
-    {
-        if (stack.UpgradeBackup is not { } awaited || deployment.Services.Count > 0)
-            return;
-        var waiting = awaited.Services.Select(name => new ServiceDeploymentProgress(
-            name,
-            DeploymentState.Running,
-            Wanted: tx.State.FindService(stack.Name, name)?.WantedReplicas ?? 0,
-            Done: 0
-        )
-        {
-            Blocked = "backing up its data before it gets the new image",
-        });
-        tx.Put(deployment with { Services = [.. waiting] });
-    }
-
     private static bool TryBegin(ReconcileContext context, Stack stack, StackRevision revision)
     {
         List<string> services = [.. FindUpgrades(context.Tx.State, revision).Select(upgrade => upgrade.Service.Name)];
@@ -59,21 +42,18 @@ internal static class UpgradeBackupGate
         {
             if (DatabaseUpgrade.Find(state, revision.Stack, spec) is not { NeedsBackup: true } upgrade)
                 continue;
-            var isAccepted = revision.AcceptedDangers?.Contains(GetDangerName(upgrade)) is true;
+            var isAccepted = revision.AcceptedDangers?.Contains(upgrade.GetDangerName()) is true;
             if (!isAccepted && !revision.LeavesAlone(upgrade.Service))
                 yield return upgrade;
         }
     }
-
-    private static string GetDangerName(DatabaseUpgrade upgrade) =>
-        upgrade.ToDanger(message: "").ToDanger(upgrade.State).Name;
 
     // The stack is left as after a rollback, so that deploying the same files is another attempt.
     private static void Fail(ReconcileContext context, Stack stack, StackRevision revision, string problem)
     {
         var state = context.Tx.State;
         var services = stack.UpgradeBackup!.Services;
-        var options = FindUpgrades(state, revision).Select(upgrade => $" --accept {GetDangerName(upgrade)}").ToList();
+        var options = FindUpgrades(state, revision).Select(upgrade => $" --accept {upgrade.GetDangerName()}").ToList();
         var reason =
             $"The backup of {string.Join(", ", services.Select(name => $"{stack.Name}_{name}"))} has failed, so nothing was changed. {problem} "
             + (

@@ -494,8 +494,13 @@ public sealed class DangerFinderTests
     private void DeclareBank(string services) =>
         _sample.Declare($"services: {{{services}}}\nvolumes: {{data: {{name: shop_data}}}}", "bank");
 
+    // What only the files on a node can decide is in StorageChangeTests.
     private List<string> Find(string before, string after, string kind) =>
-        [.. FindAll(before, after).Where(danger => danger.Kind == kind).Select(danger => danger.Subject)];
+        [
+            .. FindAll(before, after)
+                .Where(danger => danger.Kind == kind && danger.Change is null)
+                .Select(danger => danger.Subject),
+        ];
 
     private List<SuspectedDanger> FindAll(string before, string after, bool isUnattended = false)
     {
