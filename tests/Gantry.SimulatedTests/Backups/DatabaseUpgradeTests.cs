@@ -65,6 +65,15 @@ public sealed partial class DatabaseUpgradeTests
     }
 
     [Fact]
+    public async Task A_deploy_that_keeps_the_image_needs_no_backup()
+    {
+        await using var cluster = await StartAsync(Policy);
+        _saveExitCode = 1;
+
+        await cluster.DeployAsync("shop", Compose(7, $"hostname: other, {Policy}"));
+    }
+
+    [Fact]
     public async Task An_update_by_hand_needs_a_recent_backup()
     {
         await using var cluster = await StartAsync(Policy);

@@ -34,7 +34,7 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
     {
         if (state.FindService(stack, next.Name) is not { IsRemoved: false, FileSpec.Mode.IsJob: false } service)
             return null;
-        if (service.Container.GetImage() == next.Container.GetImage())
+        if (HasImage(state, service, next.Container.GetImage()))
             return null;
         var mounts = MountCoverage
             .GetVolumeMounts(service)
@@ -88,6 +88,14 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
             ? $"{Service.FullName} returns to image {Next.Container.Image}, which may not be able to read what {Service.Container.Image} has written. "
                 + DescribeWayBack(State, Service, earlier)
             : null;
+
+    // A deploy may pin the image that the service has run by its tag so far.
+    private static bool HasImage(Snapshot state, Service service, ResolvedImage image) =>
+        service.Container.GetImage() == image
+        || (
+            image.Identity is { } identity
+            && identity == state.FindRevision(service.Id, service.Revision)?.ImageIdentity
+        );
 
     private static bool HasDatabase(Service service, Mount mount) =>
         !mount.ReadOnly && DatabaseImage.MayBeIn(service.Container, mount);
