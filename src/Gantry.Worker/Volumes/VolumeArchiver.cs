@@ -14,7 +14,7 @@ namespace Gantry.Worker.Volumes;
 /// all others the engine does it: it reads and writes files of containers that never started, with their volumes
 /// mounted. So a helper container is created; that works for every driver, and needs no program in the image.
 /// </remarks>
-/// <param name="folder">Where archives are extracted if the folders of the engine's volumes cannot be accessed.</param>
+/// <param name="folder">Where archives are verified. They are also extracted there if the engine's folders cannot be accessed.</param>
 internal sealed class VolumeArchiver(
     IEngine engine,
     NodeVolumeProvisioner volumes,
@@ -235,16 +235,27 @@ internal sealed class VolumeArchiver(
     }
 
     /// <summary>Verifies a backup, and then extracts it to <see cref="ScratchFolder.DataPath"/>.</summary>
-    private static async Task UnpackAsync(Stream backup, ScratchFolder scratch, CancellationToken ct)
+    private async Task UnpackAsync(Stream backup, ScratchFolder scratch, CancellationToken ct)
     {
-        var disk = new DriveInfo(scratch.Path);
-        await using var file = File.Create(
-            Path.Combine(scratch.Path, "backup.tar"),
-            bufferSize: 4096,
-            FileOptions.DeleteOnClose
-        );
-        await VolumeArchiveChecksum.VerifyAsync(backup, new DiskReserveStream(file, disk, share: 1), ct);
-        DiskReserve.ThrowIfUsedUp(disk, file.Length);
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.ReadWrite,
+            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+            Options = FileOptions.Asynchronous,
+        };
+        await using var file = new FileStream(Path.Combine(folder, $"restore-{Path.GetRandomFileName()}.tar"), options);
+
+        // The open file stays readable, and is gone even if this process is killed.
+        File.Delete(file.Name);
+        await VolumeArchiveChecksum.VerifyAsync(backup, file, ct);
+        var room = new DriveInfo(scratch.Path).AvailableFreeSpace;
+        if (room < file.Length)
+            throw new InvalidDataException(
+                $"The backup needs {file.Length >> 20} MiB of disk space, but there is room for only {room >> 20} MiB, because the data that it replaces is kept. "
+                    + "Free some, for example by deleting that data or its copies, or use another node."
+            );
+
         file.Position = 0;
         await BlockingStream.RunAsync(file, blocking => Extract(blocking, scratch.DataPath, ct), ct);
     }

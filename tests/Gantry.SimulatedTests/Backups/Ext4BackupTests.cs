@@ -104,9 +104,6 @@ public sealed class Ext4BackupTests : IAsyncLifetime
             TestContext.Current.CancellationToken
         );
         await shop.RunAsync("volume backup shop_data data.tar --pause");
-        await shop.RunAsync("volume restore shop_data data.tar --force --yes");
-        await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
-        File.Move(ballast, shop.Home.GetVolumePath("shop_log", "ballast"));
         shop.Write("second");
 
         var refusal = await shop.RunAsync("volume restore shop_data data.tar --force --yes", ExitCode.Error);
@@ -115,9 +112,11 @@ public sealed class Ext4BackupTests : IAsyncLifetime
         Assert.Equal(["second", "second"], Shop.Read(shop.Home));
 
         await shop.RunAsync("volume restore other data.tar --node one --yes", ExitCode.Error);
-        await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
-        refusal = await shop.RunAsync("volume backup other other.tar --node one", ExitCode.Error);
-        Assert.Contains("is incomplete", refusal, StringComparison.Ordinal);
+        Assert.Equal(Shop.Volumes, Shop.ListVolumes(shop.Home));
+
+        File.Delete(ballast);
+        await shop.RunAsync("volume restore shop_data data.tar --force --yes");
+        Assert.Equal(["first", "second"], Shop.Read(shop.Home));
     }
 
     [Fact]
