@@ -87,7 +87,7 @@ internal sealed class VolumeArchiver(
                 );
                 await UnpackAsync(new ChunkedStreamReader(stream), scratch, ct);
                 await volumes.ThrowIfUsedAsync(spec.Name, allowsTasks: isForced, ct);
-                await DiscardUnusedRestoreAsync(spec.Name, ct);
+                await DiscardUnusedRestoreAsync(spec.Name, mustBePlain, ct);
                 notes.AddRange(
                     await new VolumeInstaller(volumes, this, time).InstallAsync(
                         [spec],
@@ -220,10 +220,12 @@ internal sealed class VolumeArchiver(
     }
 
     // Otherwise each test of a backup on another node would leave a kept copy.
-    private async Task DiscardUnusedRestoreAsync(string name, CancellationToken ct)
+    private async Task DiscardUnusedRestoreAsync(string name, bool mustBePlain, CancellationToken ct)
     {
         if (await volumes.FindAsync(name, ct) is not { } volume)
             return;
+        if (mustBePlain)
+            volumes.RequirePlain(volume);
         if (
             VolumeFolder.Find(volume) is not { HasPlainData: true } local
             || local.ReadMarker() is not { IsUnusedRestore: true }
