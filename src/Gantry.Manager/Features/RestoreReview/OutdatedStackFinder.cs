@@ -57,7 +57,7 @@ internal static class OutdatedStackFinder
             isDatabase
             && !HasImage(running, spec.Image, state.FindRevision(service.Id, service.Revision)?.ImageIdentity)
         )
-            return $"{service.FullName} runs {running.Image}, whose data {spec.Image} from the backup may not be able to read";
+            return $"{service.FullName} now runs {running.Image}, and {spec.Image} from the backup may not be able to read its data";
         return null;
     }
 

@@ -23,6 +23,7 @@ internal static class RestoreComparison
             .Nodes.Where(node => !node.HasNoWorker)
             .OrderBy(node => node.Name, StringComparer.Ordinal)
             .ToList();
+        var outdated = OutdatedStackFinder.Find(state);
         return new RestoreItem(
             restore.BackupCreatedAt,
             restore.ConfirmedAt is not null,
@@ -33,8 +34,8 @@ internal static class RestoreComparison
             [
                 .. DescribeUnknownNodes(nodes),
                 .. DescribeFormerManagers(restore.FormerManagers ?? [], nodes),
-                .. nodes.Where(HasReported).SelectMany(node => DescribeContainers(state, node)),
-                .. OutdatedStackFinder.Find(state).Values,
+                .. nodes.Where(HasReported).SelectMany(node => DescribeContainers(state, node, outdated.Keys)),
+                .. outdated.Values,
                 .. DescribeVolumes(state),
                 .. DescribeMissingBlobs(state, restore, hasBlob),
                 .. DescribeUnfinishedWork(state),
@@ -76,20 +77,20 @@ internal static class RestoreComparison
             yield return $"The former managers {string.Join(", ", silent.Select(node => node.Name))} have not reported. Start them only while they can reach this manager: otherwise they continue the old cluster, and changes made there are lost.";
     }
 
-    private static IEnumerable<string> DescribeContainers(Snapshot state, Node node)
+    private static IEnumerable<string> DescribeContainers(Snapshot state, Node node, ICollection<string> outdatedStacks)
     {
         foreach (var container in FindUnknownContainers(state, node))
             yield return $"Container {container.Name} on {node.Name} is not in the backup, and will be removed. Its volumes are kept.";
 
         var tasks = state.GetTasksOnNode(node.Id).Where(task => task is { IsLive: true, Run: null });
         foreach (var task in tasks.Where(task => state.IsOnlyInBackup(task)))
-            yield return $"Task {TaskSlotQueries.GetName(state, task)} does not run on {node.Name}, and will {DescribeRestart(state, task)}.";
+            yield return $"Task {TaskSlotQueries.GetName(state, task)} does not run on {node.Name}, and will {DescribeRestart(state, task, outdatedStacks)}.";
     }
 
-    private static string DescribeRestart(Snapshot state, ServiceTask task)
+    private static string DescribeRestart(Snapshot state, ServiceTask task, ICollection<string> outdatedStacks)
     {
         var stack = state.FindStack(task.Stack);
-        if (stack is { IsStopped: true } || OutdatedStackFinder.Find(state).ContainsKey(task.Stack))
+        if (stack is { IsStopped: true } || outdatedStacks.Contains(task.Stack))
             return "stay stopped";
         if (stack is not null && stack.Revision != stack.AppliedRevision)
             return $"be replaced by the version that was deployed at {stack.UpdatedAt:u}";
