@@ -50,6 +50,7 @@ namespace Gantry.Wire;
 [JsonDerivedType(typeof(AssignStandby), "assignStandby")]
 [JsonDerivedType(typeof(ReceiveStandby), "receiveStandby")]
 [JsonDerivedType(typeof(SettleStandby), "settleStandby")]
+[JsonDerivedType(typeof(FindStandbyDamage), "findStandbyDamage")]
 [JsonDerivedType(typeof(InstallStandby), "installStandby")]
 [JsonDerivedType(typeof(BackUpVolumes), "backUpVolumes")]
 [JsonDerivedType(typeof(HoldSnapshot), "holdSnapshot")]
@@ -223,6 +224,9 @@ public abstract record NodeCommand
         /// <summary>The sync that the target has. If the source remembers it, only the changes since are sent.</summary>
         public DateTimeOffset? Since { get; init; }
 
+        /// <summary>The blocks that the target lacks of that sync, one list for each volume. Null: none.</summary>
+        public IReadOnlyList<IReadOnlyList<DamagedBlock>>? Damaged { get; init; }
+
         /// <summary>The time of this sync, under which the source remembers it. Null for a move.</summary>
         public DateTimeOffset? SyncedAt { get; init; }
 
@@ -277,6 +281,9 @@ public abstract record NodeCommand
         DateTimeOffset? Commit = null,
         bool IsForInstall = false
     ) : VolumeCommand<DateTimeOffset?>;
+
+    /// <summary>Returns what settled standby copies lack of their last sync; null unless sending some blocks makes them whole.</summary>
+    public sealed record FindStandbyDamage(IReadOnlyList<string> Names) : VolumeCommand<StandbyDamage?>;
 
     /// <summary>Turns standby copies into stale copies, which can be made current. Safe to repeat. Returns notes for the user.</summary>
     public sealed record InstallStandby(IReadOnlyList<VolumeSpec> Specs, DateTimeOffset SyncedAt)

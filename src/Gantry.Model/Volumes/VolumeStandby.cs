@@ -20,11 +20,13 @@ public sealed record VolumeStandby(NodeId Node, DateTimeOffset SyncedAt)
 /// <param name="InstalledInode">The folder of the files, once they are being moved into the real volume.</param>
 /// <param name="Digest">A checksum of the names, sizes and metadata of the files, as the sync has left them.</param>
 /// <param name="Lineage">The <see cref="VolumeCopy.Lineage"/> of the data that it copies; null if that is unknown.</param>
+/// <param name="Damaged">The blocks that differ from their checksums; null if there are none.</param>
 public sealed record StandbyState(
     DateTimeOffset? SyncedAt = null,
     DateTimeOffset? Received = null,
     bool IsCommitted = false,
     ulong? InstalledInode = null,
     string? Digest = null,
-    string? Lineage = null
+    string? Lineage = null,
+    IReadOnlyList<DamagedBlock>? Damaged = null
 );

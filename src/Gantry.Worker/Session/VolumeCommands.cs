@@ -63,6 +63,7 @@ internal sealed class VolumeCommands(TaskRunnerContext context, RepositoryConnec
         table.Add<AssignStandby, IReadOnlyList<string>>((assign, call) => standbys.AssignAsync(assign, call.Aborted));
         table.AddStream<ReceiveStandby>(standbys.ReceiveAsync);
         table.Add<SettleStandby, DateTimeOffset?>((settle, call) => standbys.SettleAsync(settle, call.Aborted));
+        table.Add<FindStandbyDamage, StandbyDamage?>((find, call) => standbys.FindDamageAsync(find, call.Aborted));
         table.Add<InstallStandby, IReadOnlyList<string>>(
             (install, call) => standbys.InstallAsync(install, call.Aborted)
         );

@@ -37,10 +37,16 @@ internal sealed class VolumeCopySource(
             async () =>
             {
                 var isIncremental = names.All(name => _synced.ContainsKey((name, command.Since)));
-                var senders = names.ToDictionary(
-                    name => name,
-                    name => isIncremental ? _synced[(name, command.Since)] : null
-                );
+                var senders = names
+                    .Index()
+                    .ToDictionary(
+                        volume => volume.Item,
+                        volume =>
+                            isIncremental
+                                ? _synced[(volume.Item, command.Since)]
+                                    .ForkWithout(command.Damaged?[volume.Index] ?? [])
+                                : null
+                    );
                 foreach (
                     var key in _synced.Keys.Where(key => names.Contains(key.Volume) && key.SyncedAt != command.Since)
                 )

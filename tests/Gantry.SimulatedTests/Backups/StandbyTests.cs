@@ -89,6 +89,28 @@ public sealed class StandbyTests
     }
 
     [Fact]
+    public async Task A_damaged_block_is_repaired_in_place_by_the_sync_that_finds_it()
+    {
+        await using var shop = await Shop.StartAsync("{standby: {interval: 1h}}");
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(70));
+        var file = shop.Cluster["one"].GetVolumePath("shop_data.standby", "order");
+        var modified = File.GetLastWriteTimeUtc(file);
+        await using var opened = File.Open(file, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        RandomAccess.Write(opened.SafeFileHandle, "w"u8, 0);
+        File.SetLastWriteTimeUtc(file, modified);
+
+        await shop.Cluster.SkipAsync(TimeSpan.FromDays(1));
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        Assert.Equal('f', opened.ReadByte());
+        Assert.Contains("volume.standby_repaired", await shop.RunAsync("events"), StringComparison.Ordinal);
+        shop.Home.PowerOff();
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+        await shop.RunAsync("volume failover shop_data --yes");
+        Assert.Equal(["first", "first"], Shop.Read(shop.Cluster["one"]));
+    }
+
+    [Fact]
     public async Task A_sync_whose_pause_does_not_hold_changes_no_copy_and_becomes_a_condition()
     {
         await using var shop = await Shop.StartAsync(Policy);

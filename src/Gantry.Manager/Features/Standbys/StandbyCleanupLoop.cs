@@ -41,7 +41,7 @@ internal sealed partial class StandbyCleanupLoop(
                 continue;
             try
             {
-                await StandbyCalls.KeepOtherDataAsync(
+                var wasKept = await StandbyCalls.KeepOtherDataAsync(
                     nodeClient,
                     (volume.Homes[0].Node, node.Id),
                     [volume],
@@ -51,6 +51,11 @@ internal sealed partial class StandbyCleanupLoop(
                 );
                 await Store.UpdateAsync(tx => StandbyCalls.Forget(tx, original, node.Id), ct);
                 await nodeClient.CallAsync(node.Id, new NodeCommand.RemoveVolume(name, AllowsForeign: false), ct);
+
+                // Its files have gone to a kept copy or to the home, so only an empty volume was removed.
+                if (wasKept || volume.FindHome(node.Id) is not null)
+                    continue;
+
                 var message =
                     $"Deleted {name} on node {node.Name}, which is no longer the standby copy of volume {original}.";
                 var expired = new ClusterEvent(Time.GetUtcNow(), EventType.VolumeCopyExpired, message)

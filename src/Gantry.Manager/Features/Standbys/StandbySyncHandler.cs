@@ -7,6 +7,7 @@ using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
+using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
@@ -146,6 +147,24 @@ internal sealed class StandbySyncHandler(
             );
     }
 
+    private Task RecordRepairAsync(
+        Service service,
+        NodeId node,
+        int blocks,
+        NodeOperationAttempt attempt,
+        CancellationToken ct
+    )
+    {
+        var message =
+            $"Repaired the standby copy of {service.FullName} on node {attempt.State.GetNodeName(node)}. Damaged blocks: {blocks}. Check the disk of that node.";
+        var repaired = new ClusterEvent(_clock.GetUtcNow(), StandbyEventType.Repaired, message)
+        {
+            Stack = service.Stack,
+            NodeId = node,
+        };
+        return attempt.UpdateAsync(change => change.Tx.AddEvent(repaired), ct);
+    }
+
     // A stream to a node that is cut off does not end by itself.
     private async Task SyncUntilLostAsync(
         BackupPlan plan,
@@ -180,7 +199,27 @@ internal sealed class StandbySyncHandler(
         CancellationToken ct
     )
     {
-        var (service, syncedAt) = (plan.Service!, _clock.GetUtcNow());
+        var syncedAt = _clock.GetUtcNow();
+        if (await TrySyncAsync(plan, volumes, nodes, syncedAt, attempt, ct))
+            return;
+
+        // A sync that finds damage leaves no copy for a failover, so the repair does not wait for the interval.
+        if (!await TrySyncAsync(plan, volumes, nodes, syncedAt.AddMilliseconds(1), attempt, ct))
+            throw StandbyCalls.CreateDamageException(volumes);
+    }
+
+    /// <param name="syncedAt">Identifies the sync.</param>
+    /// <inheritdoc cref="StandbyCalls.TryCommitAsync" path="/returns"/>
+    private async Task<bool> TrySyncAsync(
+        BackupPlan plan,
+        List<Volume> volumes,
+        (NodeId From, NodeId To) nodes,
+        DateTimeOffset syncedAt,
+        NodeOperationAttempt attempt,
+        CancellationToken ct
+    )
+    {
+        var service = plan.Service!;
         var maxPause = service.FileSpec.Standby!.MaxPause ?? StandbyPolicy.DefaultMaxPause;
         await StandbyCalls.KeepOtherDataAsync(
             nodeClient,
@@ -191,11 +230,16 @@ internal sealed class StandbySyncHandler(
             ct
         );
         await using var relay = new VolumeCopyRelay();
-        if (await StandbyCalls.ConnectAsync(relay, nodeClient, nodes, volumes, syncedAt, maxPause, ct) is null)
+        var target = await StandbyCalls.ConnectAsync(relay, nodeClient, nodes, volumes, syncedAt, maxPause, ct);
+        if (!target.HasCopy)
             await RecordAsync(volume => volume.Standby?.Node == nodes.To ? null : volume.Standby);
         await VolumeCopyRelay.CopyAheadAsync(() => relay.CopyPassAsync(isFinal: false, progress: null, ct));
         await relay.CopyPassAsync(isFinal: true, progress: null, ct);
-        await StandbyCalls.CommitAsync(nodeClient, nodes.To, volumes, syncedAt, ct);
+        if (!await StandbyCalls.TryCommitAsync(nodeClient, nodes.To, volumes, syncedAt, ct))
+            return false;
+
+        if (target.DamagedBlocks > 0)
+            await RecordRepairAsync(service, nodes.To, target.DamagedBlocks, attempt, ct);
         if (!relay.IsIncremental)
             await volumeCopies.RefreshAsync(volumes.ConvertAll(volume => VolumeStandby.GetName(volume.Name)), ct);
         await RecordAsync(volume => volume.FindHome(nodes.To) is null ? new(nodes.To, syncedAt) : null);
@@ -215,6 +259,8 @@ internal sealed class StandbySyncHandler(
                 new NodeCommand.PrepareImage(isPrepared ? PullOnlyIfMissing(task) : task),
                 ct
             );
+
+        return true;
 
         Task RecordAsync(Func<Volume, VolumeStandby?> getStandby) =>
             attempt.UpdateAsync(

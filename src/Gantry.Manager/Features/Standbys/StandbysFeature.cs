@@ -23,4 +23,5 @@ internal static class StandbyEventType
     public const string FailoverStarted = "volume.failover_started";
     public const string Failed = "volume.standby_failed";
     public const string Ready = "volume.standby_ready";
+    public const string Repaired = "volume.standby_repaired";
 }

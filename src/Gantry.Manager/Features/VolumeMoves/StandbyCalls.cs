@@ -21,7 +21,8 @@ internal static class StandbyCalls
     /// precede whatever overwrites or removes a copy.
     /// </summary>
     /// <param name="update">Commits a change to the store.</param>
-    public static async Task KeepOtherDataAsync(
+    /// <returns>Whether a copy was kept.</returns>
+    public static async Task<bool> KeepOtherDataAsync(
         NodeClient nodeClient,
         (NodeId From, NodeId To) nodes,
         List<Volume> volumes,
@@ -38,7 +39,7 @@ internal static class StandbyCalls
             ct
         );
         if (notes.Count == 0)
-            return;
+            return false;
         await update(tx =>
         {
             names.ForEach(name => Forget(tx, name, nodes.To));
@@ -47,6 +48,7 @@ internal static class StandbyCalls
                     new ClusterEvent(now, EventType.VolumeStale, note) { Stack = volumes[0].Stack, NodeId = nodes.To }
                 );
         });
+        return true;
     }
 
     /// <summary>Records that the node has no standby copy of the volume.</summary>
@@ -57,8 +59,8 @@ internal static class StandbyCalls
     }
 
     /// <param name="maxPause">Null for a move, whose tasks stop instead.</param>
-    /// <returns>The sync that the target has; null if it has no whole copy.</returns>
-    public static async Task<DateTimeOffset?> ConnectAsync(
+    /// <returns>Whether the target has a whole copy, and how many of its blocks are damaged.</returns>
+    public static async Task<(bool HasCopy, int DamagedBlocks)> ConnectAsync(
         VolumeCopyRelay relay,
         NodeClient nodeClient,
         (NodeId From, NodeId To) nodes,
@@ -69,9 +71,14 @@ internal static class StandbyCalls
     )
     {
         var names = volumes.ConvertAll(volume => volume.Name);
+        var whole = await nodeClient.CallAsync(nodes.To, new NodeCommand.SettleStandby(names), ct);
+        var damage = whole is null
+            ? await nodeClient.CallAsync(nodes.To, new NodeCommand.FindStandbyDamage(names), ct)
+            : null;
         var send = new NodeCommand.SendVolumeCopy(names[0], names[1..])
         {
-            Since = await nodeClient.CallAsync(nodes.To, new NodeCommand.SettleStandby(names), ct),
+            Since = whole ?? damage?.SyncedAt,
+            Damaged = damage?.Blocks,
             SyncedAt = maxPause is null ? null : syncedAt,
             MaxPause = maxPause,
         };
@@ -82,11 +89,12 @@ internal static class StandbyCalls
             () => new NodeCommand.ReceiveStandby(GetSpecs(volumes), syncedAt, relay.IsIncremental),
             ct
         );
-        return send.Since;
+        return (whole is not null, damage?.Blocks.Sum(blocks => blocks.Count) ?? 0);
     }
 
     /// <summary>Makes the target apply the sync that it has received.</summary>
-    public static async Task CommitAsync(
+    /// <returns>False if its copy was damaged or changed. The next sync repairs it.</returns>
+    public static async Task<bool> TryCommitAsync(
         NodeClient nodeClient,
         NodeId target,
         List<Volume> volumes,
@@ -95,12 +103,14 @@ internal static class StandbyCalls
     )
     {
         var commit = new NodeCommand.SettleStandby(volumes.ConvertAll(volume => volume.Name), syncedAt);
-        if (await nodeClient.CallAsync(target, commit, ct) != syncedAt)
-            throw new NodeOperationException(
-                $"Somebody has changed the standby copy of {VolumeMoveTransitions.FormatNames(volumes)}, so it is sent again."
-            )
-            {
-                IsTransient = true,
-            };
+        return await nodeClient.CallAsync(target, commit, ct) == syncedAt;
     }
+
+    public static NodeOperationException CreateDamageException(List<Volume> volumes) =>
+        new(
+            $"The standby copy of {VolumeMoveTransitions.FormatNames(volumes)} is damaged, or somebody has changed it. It will be sent again."
+        )
+        {
+            IsTransient = true,
+        };
 }

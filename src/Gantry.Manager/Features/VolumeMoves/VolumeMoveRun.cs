@@ -98,7 +98,8 @@ internal sealed class VolumeMoveRun(
     {
         if (_syncedAt is not { } syncedAt)
             return [.. _relays.Select(relay => relay.Warning).OfType<string>()];
-        await StandbyCalls.CommitAsync(nodeClient, move.To, volumes, syncedAt, ct);
+        if (!await StandbyCalls.TryCommitAsync(nodeClient, move.To, volumes, syncedAt, ct))
+            throw StandbyCalls.CreateDamageException(volumes);
         return await nodeClient.CallAsync(
             move.To,
             new NodeCommand.InstallStandby(StandbyCalls.GetSpecs(volumes), syncedAt),

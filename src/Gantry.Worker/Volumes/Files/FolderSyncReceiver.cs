@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
+using Gantry.Model.Volumes;
 using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Worker.Volumes.Files;
@@ -13,6 +14,9 @@ internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
     private readonly byte[] _block = new byte[FolderSyncSender.BlockBytes];
     private SafeFileHandle? _file;
     private string _path = "";
+
+    /// <summary>Collects the blocks that differ from their checksums. If it is null, such a block is an error.</summary>
+    public ISet<DamagedBlock>? Damaged { get; init; }
 
     private SafeFileHandle OpenFile =>
         _file ?? throw new InvalidDataException("The sender sent a block without a file.");
@@ -80,15 +84,20 @@ internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
             case FolderSyncOperation.VerifyBlock:
                 FileExtent.Read(OpenFile, bytes, offset);
                 if (XxHash128.HashToUInt128(bytes) != ReadHash(reader))
-                    throw new InvalidDataException(
-                        $"The copy of '{_path}' differs from the original at byte {offset}."
-                    );
+                    RecordDamage(offset);
                 break;
             default:
                 throw new InvalidDataException(
                     $"The sender sent the unknown operation {operation}. Install the same version of Gantry on both nodes."
                 );
         }
+    }
+
+    private void RecordDamage(long offset)
+    {
+        if (Damaged is null)
+            throw new InvalidDataException($"The copy of '{_path}' differs from the original at byte {offset}.");
+        Damaged.Add(new(_path, offset));
     }
 
     private void VerifyFolder(UInt128 expected, CancellationToken ct)

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
 using Gantry.Host.Files;
+using Gantry.Model.Volumes;
 using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Worker.Volumes.Files;
@@ -47,6 +48,28 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
 
     /// <summary>Returns a sender that goes on from what this one has sent so far, and leaves this one as it is.</summary>
     public FolderSyncSender Fork(FolderHandle reopened) => new(reopened, time) { _sent = _sent, _passes = _passes };
+
+    /// <summary>Like <see cref="Fork"/>, for a receiver in whose copy these blocks are damaged. The next pass sends them again.</summary>
+    public FolderSyncSender ForkWithout(IReadOnlyList<DamagedBlock> damaged)
+    {
+        if (damaged.Count == 0)
+            return Fork(root);
+
+        var files = new Dictionary<string, SentFile>(_sent, StringComparer.Ordinal);
+        foreach (var blocks in damaged.GroupBy(block => block.Path, block => block.Offset))
+        {
+            if (files.GetValueOrDefault(blocks.Key) is not { Blocks: not null } file)
+                continue;
+
+            // The receiver still has something there, which a hole in the original must replace.
+            var hashes = new Dictionary<long, UInt128>(file.Blocks);
+            foreach (var offset in blocks)
+                hashes[offset] = UInt128.Zero;
+            files[blocks.Key] = file with { IsSettled = false, Blocks = hashes };
+        }
+
+        return new(root, time) { _sent = files, _passes = _passes };
+    }
 
     /// <summary>Sends everything that differs from the receiver's copy.</summary>
     /// <param name="isFinal">Nothing writes to the folder any more: the copy is completed and verified.</param>

@@ -11,13 +11,16 @@ namespace Gantry.Worker.Volumes.Standbys;
 /// <list type="number">
 /// <item>A sync is stored beside the copy, and changes no file before it is committed.</item>
 /// <item>A committed sync is applied to its end, also after a crash. So the files are never used as a mix of two syncs.</item>
-/// <item>Files that somebody else has changed are no whole copy.</item>
+/// <item>Files that somebody else has changed are no whole copy. Neither are damaged ones, until a sync has repaired them.</item>
 /// <item>Files of another or an unknown lineage are kept, not overwritten.</item>
 /// <item>A failover takes only the sync that the user has agreed to.</item>
 /// </list>
 /// </remarks>
 internal sealed class StandbyCopy(VolumeFolder folder)
 {
+    /// <summary>A copy with more is sent again as a whole.</summary>
+    private const int MaxDamagedBlocks = 1000;
+
     private readonly string _statePath = Path.Combine(folder.ParentPath, "gantry-standby.json");
 
     /// <summary>Has a whole copy in a folder, or else the changes in a file for each pass.</summary>
@@ -103,7 +106,11 @@ internal sealed class StandbyCopy(VolumeFolder folder)
 
     /// <summary>Whether the files are those of exactly this sync.</summary>
     /// <param name="isForInstall">Also counts files that are being moved into the real volume.</param>
-    public bool HasSync(DateTimeOffset? syncedAt, bool isForInstall)
+    public bool HasSync(DateTimeOffset? syncedAt, bool isForInstall) =>
+        HasApplied(syncedAt, isForInstall) && State.Damaged is null;
+
+    /// <summary>Like <see cref="HasSync"/>, but also if blocks are damaged.</summary>
+    public bool HasApplied(DateTimeOffset? syncedAt, bool isForInstall)
     {
         var state = State;
         var isHalfApplied = state.IsCommitted;
@@ -113,10 +120,19 @@ internal sealed class StandbyCopy(VolumeFolder folder)
 
     private void Apply(StandbyState state, CancellationToken ct)
     {
-        State = state with { IsCommitted = true };
+        // The sync has the blocks that were damaged before it.
+        if (!state.IsCommitted)
+            State = state with { IsCommitted = true, Damaged = null };
         var isWhole = TryApply(ct);
         var next = new StandbyState(Lineage: state.Lineage);
-        State = isWhole ? next with { SyncedAt = state.Received, Digest = ComputeDigest(ct) } : next;
+        State = isWhole
+            ? next with
+            {
+                SyncedAt = state.Received,
+                Digest = ComputeDigest(ct),
+                Damaged = State.Damaged,
+            }
+            : next;
     }
 
     private string ComputeDigest(CancellationToken ct)
@@ -135,13 +151,19 @@ internal sealed class StandbyCopy(VolumeFolder folder)
         }
 
         using var root = folder.OpenData();
-        using var receiver = new FolderSyncReceiver(root);
+        var damaged = State.Damaged?.ToHashSet() ?? [];
+        using var receiver = new FolderSyncReceiver(root) { Damaged = damaged };
         try
         {
             foreach (var path in Directory.GetFiles(_incoming).OrderBy(GetPassNumber))
             {
                 using (var pass = new BinaryReader(File.OpenRead(path)))
                     receiver.ReceivePass(pass, ct);
+                if (damaged.Count > MaxDamagedBlocks)
+                    return false;
+                if (damaged.Count > 0)
+                    State = State with { Damaged = [.. damaged] };
+
                 root.FlushFileSystem();
                 DurableFile.Delete(path);
             }

@@ -89,6 +89,17 @@ internal sealed class StandbyTarget(NodeVolumeProvisioner volumes, TimeProvider 
             return found.All(copy => copy?.HasSync(committed, command.IsForInstall) is true) ? committed : null;
         });
 
+    /// <inheritdoc cref="NodeCommand.FindStandbyDamage"/>
+    public async Task<StandbyDamage?> FindDamageAsync(NodeCommand.FindStandbyDamage command, CancellationToken ct)
+    {
+        var copies = await Task.WhenAll(command.Names.Select(name => FindAsync(name, ct)));
+        if (copies[0]?.State.SyncedAt is not { } syncedAt)
+            return null;
+        if (!copies.All(copy => copy?.HasApplied(syncedAt, isForInstall: false) is true))
+            return null;
+        return new(syncedAt, [.. copies.Select(copy => copy!.State.Damaged ?? [])]);
+    }
+
     /// <inheritdoc cref="NodeCommand.InstallStandby"/>
     public Task<IReadOnlyList<string>> InstallAsync(NodeCommand.InstallStandby command, CancellationToken ct)
     {
