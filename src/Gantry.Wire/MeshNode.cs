@@ -40,4 +40,7 @@ public sealed record MeshNode(NodeId Id, string Name, string Address, string Ran
 
     /// <summary>It gets no assignments, so its routes may be out of date.</summary>
     public bool IsDown { get; init; }
+
+    /// <summary>While it is down, the volumes of which it has a stale copy. Null: none.</summary>
+    public IReadOnlyList<StaleVolume>? StaleVolumes { get; init; }
 }

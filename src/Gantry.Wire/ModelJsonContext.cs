@@ -83,6 +83,7 @@ namespace Gantry.Wire;
 [JsonSerializable(typeof(NodeUpgradeResult))]
 [JsonSerializable(typeof(VolumeCopy))]
 [JsonSerializable(typeof(VolumeCopyPass))]
+[JsonSerializable(typeof(IReadOnlyList<StaleVolume>))]
 [JsonSerializable(typeof(StandbyDamage))]
 [JsonSerializable(typeof(StandbyState))]
 [JsonSerializable(typeof(DateTimeOffset?))]

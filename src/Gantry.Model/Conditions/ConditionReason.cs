@@ -32,6 +32,7 @@ public static class ConditionReason
     public const string SetBack = nameof(SetBack);
     public const string SingleNode = nameof(SingleNode);
     public const string SizeFell = nameof(SizeFell);
+    public const string StaleCopyChanged = nameof(StaleCopyChanged);
     public const string StoreProblem = nameof(StoreProblem);
     public const string Suspected = nameof(Suspected);
     public const string TaskMoved = nameof(TaskMoved);

@@ -47,4 +47,5 @@ public static class ConditionType
     public const string TmpfsNotShared = "tmpfs_not_shared";
     public const string TokenExpiring = "token_expiring";
     public const string VolumeUnavailable = "volume_unavailable";
+    public const string WritesLeftBehind = "writes_left_behind";
 }

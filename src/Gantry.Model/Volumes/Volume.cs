@@ -30,6 +30,10 @@ public sealed record Volume(string? Stack, VolumeSpec Spec, IReadOnlyList<NodeId
         init => field = value ?? [];
     } = [];
 
+    /// <summary>Those of the <see cref="StaleNodes"/> that may have gone on writing. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<AbandonedHome>? AbandonedHomes { get; init; }
+
     /// <summary>The highest <see cref="VolumeHome.Generation"/> so far.</summary>
     public long Generation { get; init; }
 
@@ -66,6 +70,7 @@ public sealed record Volume(string? Stack, VolumeSpec Spec, IReadOnlyList<NodeId
                 new VolumeHome(node, Generation + 1, state) { Slots = slots, Lineage = lineage },
             ],
             StaleNodes = [.. StaleNodes.Where(stale => stale != node)],
+            AbandonedHomes = GetOtherAbandonedHomes(node),
             Nodes = [.. Nodes.Union([node]).Order()],
             Generation = Generation + 1,
             Standby = Standby?.Node == node ? null : Standby,
@@ -102,6 +107,10 @@ public sealed record Volume(string? Stack, VolumeSpec Spec, IReadOnlyList<NodeId
         {
             Homes = [.. Homes.Where(home => home.Node != node)],
             StaleNodes = [.. StaleNodes.Where(stale => stale != node)],
+            AbandonedHomes = GetOtherAbandonedHomes(node),
             Nodes = [.. Nodes.Where(other => other != node)],
         };
+
+    private List<AbandonedHome>? GetOtherAbandonedHomes(NodeId node) =>
+        AbandonedHomes?.Where(home => home.Node != node).ToList() is [_, ..] others ? others : null;
 }

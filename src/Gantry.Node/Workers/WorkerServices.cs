@@ -301,10 +301,7 @@ internal static class WorkerServices
             return new ProvisionedServices(
                 options.Settings.Provisioning,
                 MachineResources.GetMeshInterfaceName(provider.GetRequiredService<MachineResources>().FirstId),
-                () =>
-                    mesh.Assigned?.Nodes.Select(node =>
-                        $"{NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(node.Range))}"
-                    ),
+                () => mesh.Assigned?.Nodes.Select(node => $"{MeshConfig.GetAddress(node)}"),
                 options.Platform.Time,
                 provider.GetRequiredService<ILogger<ProvisionedServices>>()
             );
@@ -339,6 +336,7 @@ internal static class WorkerServices
             provider.GetRequiredService<ManagerContactTracker>(),
             provider.GetRequiredService<NodeTaskReconciler>(),
             UpdateRoutingAsync,
+            mesh.AskForStaleVolumesAsync,
             options.Platform.Time
         );
 

@@ -1,3 +1,4 @@
+using Gantry.Wire;
 using Gantry.Worker.Tasks;
 using Microsoft.Extensions.Hosting;
 
@@ -5,10 +6,12 @@ namespace Gantry.Worker.Session;
 
 /// <summary>Tells the node's tasks, routes and mesh when no manager is reachable, so that they decide alone.</summary>
 /// <param name="updateRouting">Called regularly with whether the node is cut off: every second while it is.</param>
+/// <param name="askPeers">Returns the volumes of this node that other nodes know to be stale.</param>
 internal sealed class ManagerDisconnectMonitor(
     ManagerContactTracker contact,
     NodeTaskReconciler tasks,
     Func<bool, CancellationToken, Task> updateRouting,
+    Func<CancellationToken, Task<IReadOnlyList<StaleVolume>>> askPeers,
     TimeProvider time
 ) : BackgroundService
 {
@@ -29,6 +32,8 @@ internal sealed class ManagerDisconnectMonitor(
                     stoppingToken
                 );
             await updateRouting(contact.IsCutOff, stoppingToken);
+            if (await askPeers(stoppingToken) is [_, ..] stale)
+                await tasks.PostAsync(new NodeTaskReconcilerMessage.VolumesReplaced(stale), stoppingToken);
         }
     }
 }

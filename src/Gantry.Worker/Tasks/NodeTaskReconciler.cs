@@ -6,6 +6,7 @@ using Gantry.Wire;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
+using Gantry.Worker.Volumes;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -122,6 +123,9 @@ internal sealed partial class NodeTaskReconciler(
             case NodeTaskReconcilerMessage.ManagerUnreachable(var since):
                 await RestoreAsync(ct);
                 StopCutOff(since);
+                break;
+            case NodeTaskReconcilerMessage.VolumesReplaced(var volumes):
+                await StopStaleUsersAsync(volumes, ct);
                 break;
             case NodeTaskReconcilerMessage.RunnerCompleted(var task)
                 when _runners.TryGetValue(task, out var ended) && ended.Runner.IsFinished:
@@ -273,6 +277,18 @@ internal sealed partial class NodeTaskReconciler(
         }
     }
 
+    private async Task StopStaleUsersAsync(IReadOnlyList<StaleVolume> stale, CancellationToken ct)
+    {
+        foreach (var (task, volume) in await StaleVolumeUsers.FindAsync(context.Engine, context.Volumes, stale, ct))
+        {
+            if (Find(task) is not { Wanted.Desired: <= DesiredTaskState.Running } runner)
+                continue;
+
+            LogStaleVolume(task, volume);
+            runner.SetDesired(runner.Wanted with { Desired = DesiredTaskState.Shutdown });
+        }
+    }
+
     // Only the containers that were saved are looked after. Nothing is created or removed until a manager sends the full set.
     private async Task RestoreAsync(CancellationToken ct)
     {
@@ -372,6 +388,12 @@ internal sealed partial class NodeTaskReconciler(
         "Stopping task {TaskId}: no manager has been reachable for {Seconds:0} s (x-gantry.node_loss.stop_after)"
     )]
     private partial void LogCutOff(TaskId taskId, double seconds);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Stopping task {TaskId}: another node says that volume {Volume} was replaced while this node was unreachable"
+    )]
+    private partial void LogStaleVolume(TaskId taskId, string volume);
 
     private sealed record RunningTask(TaskRunner Runner, Task Loop);
 }

@@ -22,6 +22,9 @@ internal abstract record NodeTaskReconcilerMessage
     /// <summary>The manager has been unreachable for this long.</summary>
     public sealed record ManagerUnreachable(TimeSpan Since) : NodeTaskReconcilerMessage;
 
+    /// <summary>No manager is reachable, and other nodes say that these volumes have been replaced.</summary>
+    public sealed record VolumesReplaced(IReadOnlyList<StaleVolume> Volumes) : NodeTaskReconcilerMessage;
+
     /// <summary>Reconcile everything, because the interval has passed or the engine was down.</summary>
     public sealed record Resync : NodeTaskReconcilerMessage;
 }

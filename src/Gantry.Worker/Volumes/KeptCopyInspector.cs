@@ -30,7 +30,8 @@ internal sealed class KeptCopyInspector(NodeVolumeProvisioner volumes)
         {
             if (await volumes.FindAsync(command.Name, ct) is not { } volume)
                 return false;
-            var isUnchanged = await MeasureAsync(volume, command.Expected.Since, ct) == command.Expected;
+            var isUnchanged =
+                (await MeasureAsync(volume, command.Expected.Since, ct)).Digest == command.Expected.Digest;
             // A user may have made it the home since the manager decided.
             if (VolumeFolder.Find(volume)?.ReadMarker()?.Kept != command.Expected)
                 return false;
@@ -52,11 +53,11 @@ internal sealed class KeptCopyInspector(NodeVolumeProvisioner volumes)
         using var root = folder.OpenData();
         return await BlockingStream.RunAsync(
             Stream.Null,
-            _ => new KeptCopy(
-                since,
-                VolumeInspector.Inspect(volume, isMeasured: true, ct).Bytes,
-                $"{FolderDigest.Compute(root, ct):x32}"
-            ),
+            _ =>
+            {
+                var usage = VolumeInspector.Inspect(volume, isMeasured: true, ct);
+                return new KeptCopy(since, usage.Bytes, $"{FolderDigest.Compute(root, ct):x32}", usage.ModifiedAt);
+            },
             ct
         );
     }

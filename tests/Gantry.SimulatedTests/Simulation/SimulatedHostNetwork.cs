@@ -144,6 +144,16 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
         return Task.FromResult<double?>(arrives ? 1 : null);
     }
 
+    public Task ServeStaleVolumesAsync(MeshConfig? config) => Task.FromResult(network.ServedMeshes[address] = config);
+
+    public Task<IReadOnlyList<StaleVolume>> AskForStaleVolumesAsync(MeshNode node, CancellationToken ct)
+    {
+        var mesh = network.CanReach(address, node.Address)
+            ? network.ServedMeshes.GetValueOrDefault(node.Address)
+            : null;
+        return Task.FromResult(mesh?.Others.FirstOrDefault(other => other.Address == address)?.StaleVolumes ?? []);
+    }
+
     public Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(AppliedMeshConfig mesh, CancellationToken ct) =>
         Task.FromResult<IReadOnlyList<MeshPeer>>([
             .. mesh.Plan.Others.Select(node => new MeshPeer(

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using Gantry.Worker.Networking.Mesh;
 
 namespace Gantry.SimulatedTests.Simulation;
 
@@ -14,6 +15,9 @@ internal sealed class SimulatedSwitch
 
     /// <summary>The network stack of the process that runs on each machine, or that ran there last.</summary>
     public ConcurrentDictionary<string, SimulatedTransport> Transports { get; } = [];
+
+    /// <summary>The mesh by which each machine answers questions for stale volumes.</summary>
+    public ConcurrentDictionary<string, MeshConfig?> ServedMeshes { get; } = [];
 
     public bool CanReach(string from, string to) =>
         from == to || !(_unplugged.Contains(from) || _unplugged.Contains(to) || _cuts.Contains((from, to)));

@@ -4,6 +4,7 @@ using Gantry.Cli.Remote;
 using Gantry.Host.Files;
 using Gantry.Model.Api;
 using Gantry.Model.Provisioning;
+using Gantry.Wire;
 
 namespace Gantry.Cli.Commands.Nodes;
 
@@ -269,6 +270,8 @@ internal sealed class MachineInstaller(
             $"{GetPort("peer-listen", 4003)}/tcp",
             // A node that serves shared volumes closes this port for all but the other nodes.
             $"{ProvisionedResource.NfsPort}/tcp",
+            // Nodes listen on it only inside the mesh.
+            $"{StaleVolume.Port}/tcp",
         ];
         ports = [.. ports.Where(port => char.IsAsciiDigit(port[0]))];
         if (!context.IsDryRun)

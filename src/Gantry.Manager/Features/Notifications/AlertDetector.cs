@@ -71,6 +71,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.TmpfsNotShared] = "{0} does not share its tmpfs volume",
         [ConditionType.TokenExpiring] = "Token {0} expires",
         [ConditionType.VolumeUnavailable] = "Volume {0} cannot be used",
+        [ConditionType.WritesLeftBehind] = "A stale copy of volume {0} has newer writes",
     };
 
     public IEnumerable<DetectedAlert> Detect(List<Condition> conditions)

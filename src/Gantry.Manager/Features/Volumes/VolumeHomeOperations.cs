@@ -74,7 +74,8 @@ internal static class VolumeHomeOperations
         var isNewest = volume.Homes.Any(copy.Matches);
         if (!isNewest && volume.Homes.Count > 0)
             next = next with { Restore = new VolumeRestore(context.Now) };
-        context.Tx.Put(VolumeHomeDecision.Choose(next, copy, copies, slots, isNewest));
+        next = VolumeHomeDecision.Choose(next, copy, copies, slots, isNewest);
+        context.Tx.Put(RecordAbandonedHomes(context, volume, next));
         var instead =
             replaced.Count == 0
                 ? ""
@@ -125,7 +126,7 @@ internal static class VolumeHomeOperations
             .Select(c => c.Node.Id)
             .Where(id => next.FindHome(id) is null)
             .Aggregate(next, (v, id) => v.MarkStale(id));
-        context.Tx.Put(next with { Restore = null });
+        context.Tx.Put(RecordAbandonedHomes(context, volume, next) with { Restore = null });
         RecordEvent(
             context,
             volume,
@@ -134,6 +135,21 @@ internal static class VolumeHomeOperations
             $"reset volume {name}: tasks start with an empty volume"
         );
         return null;
+    }
+
+    private static Volume RecordAbandonedHomes(ChangeContext context, Volume before, Volume after)
+    {
+        var abandoned = before
+            .Homes.Where(home => after.StaleNodes.Contains(home.Node))
+            .Where(home => context.Tx.State.Find(home.Node) is { State: not NodeState.Ready })
+            .Select(home => new AbandonedHome(home.Node, context.Now))
+            .ToList();
+        return abandoned.Count == 0
+            ? after
+            : after with
+            {
+                AbandonedHomes = [.. after.AbandonedHomes ?? [], .. abandoned],
+            };
     }
 
     private static string? EnqueueMove(ChangeContext context, VolumeMovePlan plan, Node source, Node target)

@@ -22,7 +22,8 @@ internal sealed class MeshNodes
         _blocks = (before?._blocks ?? SharedSubnetAddressMap.None).Update(changes);
         _subnets = UpdateSubnets(changes, before?._subnets ?? []);
         var hasSameNodes = !changes.Includes(tables => tables.Nodes) && !changes.Includes(tables => tables.Settings);
-        var isSame = before is not null && hasSameNodes && _blocks == before._blocks;
+        var isSame =
+            before is not null && hasSameNodes && _blocks == before._blocks && !MayChangeStaleVolumes(changes, before);
         Mesh = isSame ? before!.Mesh : BuildMesh(changes.After, _blocks, before?.Mesh);
     }
 
@@ -34,6 +35,23 @@ internal sealed class MeshNodes
 
     /// <summary>Subnets of a network, given by its full name, on all nodes; none if it does not span nodes.</summary>
     public IReadOnlyList<string> GetSubnets(string network) => _subnets.GetValueOrDefault(network, None);
+
+    private static bool MayChangeStaleVolumes(SnapshotChanges changes, MeshNodes before) =>
+        changes.Includes(tables => tables.Volumes) && before.Mesh.Nodes.Any(node => node.IsDown);
+
+    private static IReadOnlyList<StaleVolume>? FindStaleVolumes(Snapshot state, Node node, AssignedMesh? before)
+    {
+        if (node.State != NodeState.Down)
+            return null;
+
+        var stale = state
+            .Volumes.Where(volume => volume.StaleNodes.Contains(node.Id))
+            .Select(volume => new StaleVolume(volume.Name, volume.Generation))
+            .OrderBy(volume => volume.Name, StringComparer.Ordinal)
+            .ToList();
+        var earlier = before?.Nodes.FirstOrDefault(other => other.Id == node.Id)?.StaleVolumes;
+        return stale.Count == 0 ? null : stale.ReuseIfEqual(earlier);
+    }
 
     private static ImmutableDictionary<string, IReadOnlyList<string>> UpdateSubnets(
         SnapshotChanges changes,
@@ -66,7 +84,12 @@ internal sealed class MeshNodes
         var nodes = state
             .Nodes.Where(node => isEncrypted ? node.Mesh is not null : node.State != NodeState.Unknown)
             .OrderBy(node => node.Index)
-            .Select(node => ToMeshNode(state, node, blocks))
+            .Select(node =>
+                ToMeshNode(state, node, blocks) with
+                {
+                    StaleVolumes = FindStaleVolumes(state, node, before),
+                }
+            )
             .ToList();
         var mesh = new AssignedMesh(isEncrypted, nodes.ReuseIfEqual(before?.Nodes), state.Settings.MeshMtu);
         return mesh == before ? before : mesh;

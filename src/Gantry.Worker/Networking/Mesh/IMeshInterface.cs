@@ -33,6 +33,14 @@ internal interface IMeshInterface
     /// <returns>The round trip in milliseconds; null if the node does not answer.</returns>
     Task<double?> PingAsync(MeshNode node, int bytes, TimeSpan timeout, CancellationToken ct);
 
+    /// <summary>Lets the other nodes of the plan ask for their <see cref="MeshNode.StaleVolumes"/>. Idempotent.</summary>
+    /// <param name="config">Null to stop.</param>
+    Task ServeStaleVolumesAsync(MeshConfig? config);
+
+    /// <summary>Asks another node which of this node's volumes are stale. Takes up to a second.</summary>
+    /// <returns>An empty list if it knows of none, or does not answer.</returns>
+    Task<IReadOnlyList<StaleVolume>> AskForStaleVolumesAsync(MeshNode node, CancellationToken ct);
+
     /// <summary>Reads the counters of the connection to each other node. Sends nothing.</summary>
     Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(AppliedMeshConfig mesh, CancellationToken ct);
 }

@@ -55,6 +55,10 @@ internal sealed partial record MeshConfig(
         bool IsForeign(string block) => foreign.Any(range => NetworkSubnetCalculator.Overlaps(range, block));
     }
 
+    /// <summary>Returns a node's own address in the mesh.</summary>
+    public static IPAddress GetAddress(MeshNode node) =>
+        NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(node.Range));
+
     /// <summary>All IPv4 addresses of a node's containers, CIDR.</summary>
     public static IEnumerable<string> GetRanges(MeshNode node) => node.Blocks.Prepend(node.Range);
 

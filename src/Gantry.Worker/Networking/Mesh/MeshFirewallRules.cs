@@ -65,7 +65,7 @@ internal sealed record MeshFirewallRules(
         List<IPNetwork> own = [Plan.Own, .. Plan.OwnBlocks.Select(IPNetwork.Parse)];
         var fromOwn = SubnetMatchBuilder.MatchAny("ip saddr", own).ToList();
         var toOwn = SubnetMatchBuilder.MatchAny("ip daddr", own).ToList();
-        var nodes = Plan.Others.Select(node => $"{NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(node.Range))}");
+        var nodes = Plan.Others.Select(node => $"{MeshConfig.GetAddress(node)}");
         table.AddSet("node_addresses", "ipv4_addr", nodes);
         IptablesForwardRules.AddMarkChains(table, toOwn);
         table.AddBaseChain(

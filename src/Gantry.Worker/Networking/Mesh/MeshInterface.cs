@@ -40,6 +40,8 @@ internal sealed class MeshInterface(string name, WireGuardKey? key, TimeProvider
     /// <summary>Longer than one attempt of the resolver, so that a second name server is tried.</summary>
     private static readonly TimeSpan ResolveTimeout = TimeSpan.FromSeconds(6);
 
+    private readonly StaleVolumeServer _staleVolumes = new(time);
+
     private (MeshConfig Config, string Routes, long At)? _compared;
 
     // True at first: the previous process may have left the address behind.
@@ -100,6 +102,16 @@ internal sealed class MeshInterface(string name, WireGuardKey? key, TimeProvider
 
     public Task<double?> PingAsync(MeshNode node, int bytes, TimeSpan timeout, CancellationToken ct) =>
         MeshPeerReader.MeasureRoundTripAsync(node, bytes, timeout, ct);
+
+    public Task ServeStaleVolumesAsync(MeshConfig? config)
+    {
+        var down = config?.Others.Where(node => node.StaleVolumes is not null) ?? [];
+        var answers = down.ToDictionary(MeshConfig.GetAddress, node => node.StaleVolumes!);
+        return _staleVolumes.ServeAsync(config?.Address ?? IPAddress.None, answers);
+    }
+
+    public Task<IReadOnlyList<StaleVolume>> AskForStaleVolumesAsync(MeshNode node, CancellationToken ct) =>
+        _staleVolumes.AskAsync(MeshConfig.GetAddress(node), ct);
 
     private async Task<bool> CompareAsync(MeshConfig config, CancellationToken ct)
     {

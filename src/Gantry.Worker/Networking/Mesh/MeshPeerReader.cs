@@ -52,7 +52,7 @@ internal static class MeshPeerReader
         CancellationToken ct
     )
     {
-        var address = NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(node.Range));
+        var address = MeshConfig.GetAddress(node);
         try
         {
             using var ping = new Ping();

@@ -107,6 +107,13 @@ internal sealed partial class MeshReconciler(
             _changed.Raise();
     }
 
+    /// <summary>Asks the nodes that have answered their last ping which of this node's volumes are stale. Takes up to a second.</summary>
+    public async Task<IReadOnlyList<StaleVolume>> AskForStaleVolumesAsync(CancellationToken ct)
+    {
+        var answers = await Task.WhenAll(_suspects.Answered.Select(peer => link.AskForStaleVolumesAsync(peer, ct)));
+        return [.. answers.SelectMany(volumes => volumes).Distinct()];
+    }
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         // Pings to a silent node take seconds, and must not delay a change of the mesh.
@@ -114,6 +121,8 @@ internal sealed partial class MeshReconciler(
         Task[] loops = [ReconcileAsync(running.Token), WatchPeersAsync(running.Token)];
         await Task.WhenAny(loops);
         await running.CancelAsync();
+        await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await link.ServeStaleVolumesAsync(config: null);
         await Task.WhenAll(loops);
     }
 
@@ -167,6 +176,7 @@ internal sealed partial class MeshReconciler(
                 else
                     await ApplyAsync(mesh, stoppingToken);
                 _settled.Raise();
+                await link.ServeStaleVolumesAsync(_appliedMesh?.Plan);
             }
 
             await Task.WhenAny(change, network, Task.Delay(RepairInterval, time, stoppingToken));

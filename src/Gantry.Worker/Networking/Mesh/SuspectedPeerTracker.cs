@@ -21,6 +21,9 @@ internal sealed class SuspectedPeerTracker(IMeshInterface link, TimeProvider tim
     /// <summary>The names of the nodes that have missed their last ping. It stays the same object while they do not change.</summary>
     public IReadOnlyList<string> Suspected => _suspected;
 
+    /// <summary>The nodes that have answered in the last round.</summary>
+    public IReadOnlyList<MeshNode> Answered { get; private set; } = [];
+
     /// <summary>Runs one round, which takes up to a second.</summary>
     /// <param name="peers">All other nodes, or none to end every suspicion.</param>
     /// <returns>Whether <see cref="Suspected"/> has changed.</returns>
@@ -31,7 +34,8 @@ internal sealed class SuspectedPeerTracker(IMeshInterface link, TimeProvider tim
         var answers = await Task.WhenAll(
             pinged.Select(peer => link.PingAsync(peer, MeshPeerReader.SmallPacketBytes, PingTimeout, ct))
         );
-        var silent = before.Except(pinged).Concat(pinged.Where((_, index) => answers[index] is null));
+        Answered = [.. pinged.Where((_, index) => answers[index] is not null)];
+        var silent = before.Union(pinged).Except(Answered);
         var suspected = peers.Intersect(silent).Select(peer => peer.Name).ToList();
         if (suspected.SequenceEqual(_suspected))
             return false;

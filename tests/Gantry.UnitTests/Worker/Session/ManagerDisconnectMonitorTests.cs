@@ -20,6 +20,7 @@ public sealed class ManagerDisconnectMonitorTests : IAsyncDisposable
             _contact,
             _worker.Tasks,
             (_, _) => System.Threading.Tasks.Task.CompletedTask,
+            _ => System.Threading.Tasks.Task.FromResult<IReadOnlyList<StaleVolume>>([]),
             _worker.Time
         );
     }

@@ -19,7 +19,29 @@ internal static class VolumeConditions
     public static List<Condition> Derive(Snapshot state, Volume volume)
     {
         var condition = FindDoubt(state, volume) ?? FindUnreachableHome(state, volume);
-        return condition is null ? [] : [condition];
+        return [.. new[] { condition, FindWritesLeftBehind(state, volume) }.OfType<Condition>()];
+    }
+
+    private static Condition? FindWritesLeftBehind(Snapshot state, Volume volume)
+    {
+        foreach (var home in volume.IsRemoved ? [] : volume.AbandonedHomes ?? [])
+        {
+            var node = state.Find(home.Node);
+            if (node?.FindMarker(volume.Name)?.Kept is not { } copy || !(copy.ModifiedAt > home.At))
+                continue;
+
+            var message =
+                $"Its stale copy on node {node.Name} was written to until {copy.ModifiedAt:u}, although it was replaced at {home.At:u}. The current data lacks those writes.";
+            var fix =
+                $"To look for them, export that copy: gantry volume backup {volume.Name} old.tar --node {node.Name}. Then remove it: gantry volume rm {volume.Name} --node {node.Name}";
+            return Create(volume, ConditionReason.StaleCopyChanged, message, fix) with
+            {
+                Type = ConditionType.WritesLeftBehind,
+                Since = copy.Since,
+            };
+        }
+
+        return null;
     }
 
     private static Condition? FindDoubt(Snapshot state, Volume volume)
