@@ -29,7 +29,7 @@ public sealed record VolumeCopy(string Name, long Generation, VolumeCopyState St
     /// <summary>The copy was restored from a backup, and no task has used it since.</summary>
     public bool IsUnusedRestore { get; init; }
 
-    /// <summary>It is a kept copy with only the file or folder that a restore has replaced.</summary>
+    /// <summary>It is a kept copy with only the file or folder that a restore or a deploy has replaced.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPartial { get; init; }
 

@@ -80,10 +80,12 @@ internal sealed class ProjectVolumeUpdater(
             ?? throw new IOException(
                 $"The manager does not send the files of {mount.ProjectPath}. Deploy the stack again from its folder."
             );
-        using var files = new VolumeFiles(volume, !next.Files[0].IsFolder);
+        var isSingleFile = !next.Files[0].IsFolder;
+        using var files = new VolumeFiles(volume, isSingleFile);
+        using var undone = await OpenUndoneAsync(request, isSingleFile, ct);
         var merge = await BlockingStream.RunAsync(
             Stream.Null,
-            _ => new TreeMerge(previous, next, files, request.Delivery, request.Mode),
+            _ => new TreeMerge(previous, next, files, request.Delivery, request.Mode, undone),
             ct
         );
         if (IsLeftToOthers(merge))
@@ -100,7 +102,7 @@ internal sealed class ProjectVolumeUpdater(
             };
         return
             await volumes.Transfers.TryRunAsync(mount.Source!, () =>
-                ApplyAsync(request, merge, files, (next, source), ct)
+                ApplyAsync(request, merge, (files, undone), (next, source), ct)
             )
                 is { } problem
             ? new($"{mount.ProjectPath} cannot get its files yet. {problem}")
@@ -126,33 +128,47 @@ internal sealed class ProjectVolumeUpdater(
         return null;
     }
 
+    /// <returns>What the deploys that this merge rolls back have set aside; null if nothing.</returns>
+    private SetAsideRecord? FindUndone(MergeRequest request) =>
+        request.Mode == MergeMode.Rollback
+        && volume.ReadRecord().SetAside is { } last
+        && last.Delivery > request.Delivery.Number
+            ? last
+            : null;
+
+    // The files would not fit the code of an even earlier revision.
+    private async Task<SetAsideFiles?> OpenUndoneAsync(MergeRequest request, bool isSingleFile, CancellationToken ct)
+    {
+        if (FindUndone(request) is not { } undone || undone.Tree != request.Tree)
+            return null;
+        if (await volumes.FindAsync(undone.Volume, ct) is not { } kept)
+            return null;
+
+        var isInUse = (await volumes.ListRunningUsersAsync(kept.Name, ct)).Any();
+        return isInUse ? null : new(kept.Name, VolumeFolder.GetPlain(kept), isSingleFile);
+    }
+
     private async Task ApplyAsync(
         MergeRequest request,
         TreeMerge merge,
-        VolumeFiles files,
+        (VolumeFiles Files, SetAsideFiles? Undone) target,
         (ProjectTree Tree, string Path) source,
         CancellationToken ct
     )
     {
+        var (files, undone) = target;
+        var undoneRecord = FindUndone(request);
         try
         {
             await BlockingStream.RunAsync(Stream.Null, _ => files.Prepare(merge.Steps, source.Path), ct);
-            using var kept = await CreateKeptVolumeAsync(merge, ct);
+            using var kept = await CreateKeptCopyAsync(merge, !source.Tree.Files[0].IsFolder, ct);
             await BlockingStream.RunAsync(
                 Stream.Null,
                 _ =>
                 {
-                    volume.WriteRecord(volume.ReadRecord() with { Pending = request });
-                    files.Apply(merge.Steps, kept is null ? null : new FolderWriter(kept));
-                    var checksum = ContentChecksum.FromTree(source.Tree);
-                    volume.WriteRecord(
-                        MarkHandled(request) with
-                        {
-                            Tree = request.Tree,
-                            Checksum = checksum.Value,
-                            Size = checksum.Size,
-                        }
-                    );
+                    volume.WriteRecord(MarkPending(request, kept));
+                    files.Apply(merge.Steps, kept?.Files, undone?.Files);
+                    volume.WriteRecord(MarkMerged(request, source.Tree));
                 },
                 ct
             );
@@ -166,23 +182,91 @@ internal sealed class ProjectVolumeUpdater(
             Warnings.Add(
                 $"The rollback leaves what may be data: {FormatPaths(merge.Conflicts.Select(conflict => conflict.Path))}."
             );
+        if (undoneRecord is not null)
+            await FinishUndoAsync(undoneRecord.Volume, undone, merge, ct);
     }
 
-    private async Task<FolderHandle?> CreateKeptVolumeAsync(TreeMerge merge, CancellationToken ct)
+    private async Task FinishUndoAsync(string kept, SetAsideFiles? undone, TreeMerge merge, CancellationToken ct)
     {
-        if (merge.Steps.FindAll(step => step.Action == MergeAction.SetAside) is not [_, ..] steps)
+        if (undone is null)
+        {
+            Warnings.Add(
+                $"The rollback does not bring back what a deploy had replaced in {mount.GetProjectRoot()}. That was moved to volume {kept}."
+            );
+            return;
+        }
+
+        if (merge.NotBroughtBack.Count > 0)
+        {
+            Warnings.Add(
+                $"The rollback does not bring back {FormatPaths(merge.NotBroughtBack)}, because a container has written there since the deploy replaced it. "
+                    + $"Both are kept. To read the earlier content: gantry volume backup {kept} earlier.tar"
+            );
+            return;
+        }
+
+        // Only empty folders are left in it, so it does no harm if it stays.
+        Warnings.Add($"The rollback has brought back the replaced content of {FormatPaths(undone.ReadPaths())}.");
+        await volumes.Transfers.TryRunAsync(kept, () => volumes.RemoveUnusedAsync(kept, ct));
+        volumes.RequestReport();
+    }
+
+    private async Task<SetAsideFiles?> CreateKeptCopyAsync(TreeMerge merge, bool isSingleFile, CancellationToken ct)
+    {
+        var paths = merge
+            .Steps.Where(step => step.Action == MergeAction.SetAside)
+            .Select(step => step.File.Path)
+            .ToList();
+        if (paths.Count == 0)
             return null;
-        var kept = await new StaleCopyPreserver(volumes, time).CreateAsideAsync(
+
+        var aside = await new StaleCopyPreserver(volumes, time).CreateAsideAsync(
             mount.Source!,
             stack,
             lineage: null,
             ct
         );
+        volumes.Markers.Write(aside, marker => marker! with { IsPartial = !isSingleFile });
         volumes.RequestReport();
         Warnings.Add(
-            $"The replaced content of {FormatPaths(steps.Select(step => step.File.Path))} is kept in volume {kept.Name}, until you remove that."
+            $"The replaced content of {FormatPaths(paths)} is kept in volume {aside.Name}, until you remove that."
         );
-        return VolumeFolder.GetPlain(kept).OpenData();
+
+        var kept = new SetAsideFiles(aside.Name, VolumeFolder.GetPlain(aside), isSingleFile);
+        kept.WritePaths(paths);
+        return kept;
+    }
+
+    private DeliveryRecord MarkPending(MergeRequest request, SetAsideFiles? kept)
+    {
+        var record = volume.ReadRecord() with { Pending = request };
+        if (kept is null || request.Mode != MergeMode.Deploy)
+            return record;
+
+        // After a crash, the files are spread over two kept copies.
+        var isResumed = record.SetAside?.Delivery == request.Delivery.Number;
+        return record with
+        {
+            SetAside = isResumed
+                ? record.SetAside! with
+                {
+                    Tree = null,
+                }
+                : new(kept.Name, request.Delivery.Number, record.Tree),
+        };
+    }
+
+    private DeliveryRecord MarkMerged(MergeRequest request, ProjectTree tree)
+    {
+        var checksum = ContentChecksum.FromTree(tree);
+        var record = MarkHandled(request);
+        return record with
+        {
+            Tree = request.Tree,
+            Checksum = checksum.Value,
+            Size = checksum.Size,
+            SetAside = FindUndone(request) is null ? record.SetAside : null,
+        };
     }
 
     private DeliveryRecord MarkHandled(MergeRequest request)

@@ -25,9 +25,18 @@ internal sealed class TreeMerge
     /// <summary>The folders that entries are written to, as they will be. Null if something else is in the way.</summary>
     private readonly Dictionary<string, ProjectFile?> _folders = [];
     private readonly List<string> _replacedData = [];
+    private readonly List<string> _broughtBack = [];
 
     /// <param name="previous">Null if it is unknown what was delivered.</param>
-    public TreeMerge(ProjectTree? previous, ProjectTree next, VolumeFiles volume, FileDelivery delivery, MergeMode mode)
+    /// <param name="undone">What the deploy has set aside that this merge rolls back; null if nothing.</param>
+    public TreeMerge(
+        ProjectTree? previous,
+        ProjectTree next,
+        VolumeFiles volume,
+        FileDelivery delivery,
+        MergeMode mode,
+        SetAsideFiles? undone = null
+    )
     {
         var delivered = previous?.Files[0].IsFolder == next.Files[0].IsFolder ? previous.Files : [];
         (_previous, _next) = (delivered.ToDictionary(file => file.Path), next.Files.ToDictionary(file => file.Path));
@@ -37,13 +46,17 @@ internal sealed class TreeMerge
 
         foreach (var path in _delivery.ReplacedData ?? [])
             ReplaceData(path);
+        foreach (var path in undone?.ReadPaths() ?? [])
+            BringBack(path, undone!);
         foreach (
             var old in delivered
                 .Reverse()
                 .Where(old => old.IsTracked && _next.GetValueOrDefault(old.Path)?.IsFolder != old.IsFolder)
         )
             Remove(old);
-        foreach (var file in next.Files)
+        foreach (
+            var file in next.Files.Where(file => !_broughtBack.Exists(path => ProjectFile.Contains(path, file.Path)))
+        )
             Update(file);
     }
 
@@ -53,6 +66,9 @@ internal sealed class TreeMerge
 
     /// <inheritdoc cref="FileComparison.Replaced"/>
     public List<string> Replaced { get; } = [];
+
+    /// <summary>The paths that were set aside, and stay so because a container has written in their place.</summary>
+    public List<string> NotBroughtBack { get; } = [];
 
     /// <summary>Whether a mount of this part of the volume would see a change.</summary>
     public bool Changes(string? subpath) => Steps.Exists(step => ProjectFile.IsVisible(subpath, step.File.Path));
@@ -87,9 +103,53 @@ internal sealed class TreeMerge
         Replace(path);
     }
 
+    private void BringBack(string path, SetAsideFiles undone)
+    {
+        // Before a crash, this merge had got that far.
+        if (undone.Files.Find(path) is null)
+        {
+            _broughtBack.Add(path);
+            return;
+        }
+
+        var isJournalOfOther = NotBroughtBack.SelectMany(DatabaseJournals.List).Contains(path);
+        var journals = FindJournals(path);
+        if (isJournalOfOther || journals.Exists(HasChanges) || !HasOnlyDelivered(path) || !TryMakeParent(path))
+        {
+            NotBroughtBack.Add(path);
+            return;
+        }
+
+        foreach (var entry in journals.Append(path))
+            TakeOut(entry, MergeAction.Remove);
+        Steps.Add(new(MergeAction.BringBack, new ProjectFile(path)));
+        _broughtBack.Add(path);
+    }
+
+    // SQLite creates an empty log and its index when it only opens a database.
+    private bool HasChanges(string journal) =>
+        !journal.EndsWith("-shm", StringComparison.Ordinal) && Find(journal) is not { IsFolder: false, Chunks: [] };
+
+    private bool HasOnlyDelivered(string path)
+    {
+        if (Find(path) is not { } found)
+            return true;
+        if (!found.HasSameContent(_previous.GetValueOrDefault(path)))
+            return false;
+        return !found.IsFolder || _volume.List(path).TrueForAll(HasOnlyDelivered);
+    }
+
+    private bool TryMakeParent(string path)
+    {
+        var parent = ProjectFile.GetParent(path);
+        if (parent.Length == 0 || Find(parent) is { IsFolder: true })
+            return true;
+        return _next.GetValueOrDefault(parent) is { IsFolder: true } && HasFolder(path);
+    }
+
     private void Remove(ProjectFile old)
     {
-        if (Find(old.Path) is not { } found)
+        if (_broughtBack.Exists(path => ProjectFile.IsVisible(path, old.Path)) || Find(old.Path) is not { } found)
             return;
         if (old.IsFolder)
         {
@@ -257,4 +317,5 @@ internal enum MergeAction
     SetAccess,
     Remove,
     SetAside,
+    BringBack,
 }

@@ -88,7 +88,8 @@ internal sealed class VolumeFiles(ProjectVolume volume, bool isSingleFile) : IDi
 
     /// <summary>Takes the steps that <see cref="Prepare"/> has got.</summary>
     /// <param name="kept">Takes what is set aside, under the same paths; null if nothing is.</param>
-    public void Apply(IReadOnlyList<MergeStep> steps, FolderWriter? kept)
+    /// <param name="undone">Has what is brought back; null if nothing is.</param>
+    public void Apply(IReadOnlyList<MergeStep> steps, VolumeFiles? kept, VolumeFiles? undone = null)
     {
         foreach (var (index, (action, file)) in steps.Index())
         {
@@ -99,8 +100,10 @@ internal sealed class VolumeFiles(ProjectVolume volume, bool isSingleFile) : IDi
                 Writer.SetAccess(entry);
             else if (action == MergeAction.Remove)
                 Writer.Remove(entry.Path);
+            else if (action == MergeAction.BringBack)
+                undone!.Writer.Move(entry.Path, Writer, entry.Path);
             else
-                SetAside(entry.Path, kept!);
+                SetAside(entry.Path, kept!.Writer);
             Failpoint.Hit("files.step");
         }
 

@@ -26,6 +26,9 @@ internal sealed record DeliveryRecord(string? Tree = null)
     /// <summary>The merge that has begun to change files, and has not ended.</summary>
     public MergeRequest? Pending { get; init; }
 
+    /// <summary>The last deploy that has replaced files, until it is rolled back; null if there is none.</summary>
+    public SetAsideRecord? SetAside { get; init; }
+
     public static string FormatKey(string tree, FileDelivery? delivery) => $"{delivery?.Number ?? 0}/{tree}";
 
     /// <returns>An empty record if the text is missing or damaged.</returns>
@@ -50,6 +53,11 @@ internal sealed record DeliveryRecord(string? Tree = null)
 }
 
 internal sealed record MergeRequest(string Tree, FileDelivery Delivery, MergeMode Mode);
+
+/// <param name="Volume">The kept copy that has the replaced files.</param>
+/// <param name="Delivery">The number of the delivery that has replaced them.</param>
+/// <param name="Tree">The digest of the tree that they belong to; null if the kept copy may lack some of them.</param>
+internal sealed record SetAsideRecord(string Volume, int Delivery, string? Tree);
 
 internal enum MergeMode
 {

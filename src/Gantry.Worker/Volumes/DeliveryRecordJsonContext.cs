@@ -7,4 +7,5 @@ namespace Gantry.Worker.Volumes;
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault
 )]
 [JsonSerializable(typeof(DeliveryRecord))]
+[JsonSerializable(typeof(List<string>))]
 internal sealed partial class DeliveryRecordJsonContext : JsonSerializerContext;

@@ -144,6 +144,46 @@ public sealed class FileMergeTests : IAsyncDisposable
         Assert.Equal(("v1\nrow\0", "main:own"), (await RunInMountAsync("cat main conf"), await ListKeptAsync()));
     }
 
+    [Theory]
+    [InlineData("true", "main-wal:log main:rows", "")]
+    [InlineData("touch main-wal; echo index >main-shm", "main-wal:log main:rows", "")]
+    [InlineData("echo later >main-wal", "main-wal:later main:v2", "main-wal:log main:rows")]
+    public async Task A_rollback_brings_back_what_was_replaced_unless_a_container_has_written_there(
+        string write,
+        string expected,
+        string kept
+    )
+    {
+        await StartAsync();
+        await RunInMountAsync("echo rows >main; echo log >main-wal");
+        await DeployAsync($"{Edit}; echo new >app/conf", "--replace-files app");
+        await RunInMountAsync(write);
+
+        var rollback = await Cluster.RunAsync("stack rollback shop");
+
+        Assert.Equal(($"conf:c lib/a:a {expected}", kept), (await RunInMountAsync(ListFiles), await ListKeptAsync()));
+        Assert.Equal(kept != "", rollback.Error.Contains($"volume backup {Volume}.stale-", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_release_that_fails_gives_back_the_data_that_it_has_replaced()
+    {
+        await StartAsync();
+        await RunInMountAsync("mkdir db; echo rows >db/1");
+
+        var failure = await DeployAsync(
+            "mkdir app/db; echo seed >app/db/2; sed -i s/sim:runs/sim:exit-1/ compose.yaml",
+            "--replace-files app/db",
+            ExitCode.DeploymentFailed
+        );
+
+        Assert.Equal(
+            ("conf:c db/1:rows lib/a:a main:v1", ""),
+            (await RunInMountAsync(ListFiles), await ListKeptAsync())
+        );
+        Assert.Contains("brought back the replaced content of ./app/db", failure, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task What_a_container_writes_while_it_stops_fails_the_release_and_stays()
     {

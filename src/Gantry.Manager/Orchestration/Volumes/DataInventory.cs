@@ -165,7 +165,7 @@ internal sealed class DataInventory
         if (marker?.State == VolumeCopyState.Incomplete)
             return "It is incomplete, because a restore has not finished.";
         if (marker is { IsPartial: true })
-            return "It has only the file or folder that a restore has replaced.";
+            return "It has only the file or folder that a restore or a deploy has replaced.";
         return node.State == NodeState.Down ? $"Node {node.Name} is down." : null;
     }
 
