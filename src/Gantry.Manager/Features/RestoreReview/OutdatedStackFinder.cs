@@ -50,13 +50,8 @@ internal static class OutdatedStackFinder
         if (left is not null)
             return $"{service.FullName} has {left} in the backup, which its running container no longer mounts";
 
-        var isDatabase = spec
-            .Mounts.Concat(MountCoverage.GetVolumeMounts(service))
-            .Any(mount => !mount.ReadOnly && DatabaseImage.MayBeIn(spec, mount));
-        if (
-            isDatabase
-            && !HasImage(running, spec.Image, state.FindRevision(service.Id, service.Revision)?.ImageIdentity)
-        )
+        var identity = state.FindRevision(service.Id, service.Revision)?.ImageIdentity;
+        if (MountCoverage.GetDatabaseMounts(service).Any() && !HasImage(running, spec.Image, identity))
             return $"{service.FullName} now runs {running.Image}, and {spec.Image} from the backup may not be able to read its data";
         return null;
     }

@@ -16,7 +16,7 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
     /// <summary>Whether a backup must come first. A database that is down does not wait: the new image may be the repair.</summary>
     public bool NeedsBackup => HasPolicy && IsInVolume && State.GetTasks(Service.Id).Any(task => task.IsInService);
 
-    private bool IsInVolume => MountCoverage.GetVolumeMounts(Service).Any(mount => HasDatabase(Service, mount));
+    private bool IsInVolume => MountCoverage.GetDatabaseMounts(Service).Any(mount => mount.Type == MountType.Volume);
 
     private bool HasPolicy
     {
@@ -36,10 +36,7 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
             return null;
         if (HasImage(state, service, next.Container.GetImage()))
             return null;
-        var mounts = MountCoverage
-            .GetVolumeMounts(service)
-            .Concat(service.Container.Mounts.Where(m => m.Type == MountType.Bind));
-        return mounts.Any(mount => HasDatabase(service, mount)) ? new DatabaseUpgrade(state, service, next) : null;
+        return MountCoverage.GetDatabaseMounts(service).Any() ? new DatabaseUpgrade(state, service, next) : null;
     }
 
     /// <summary>Says which backup has the data as a revision wrote it, how to restore it, and what that loses.</summary>
@@ -96,9 +93,6 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
             image.Identity is { } identity
             && identity == state.FindRevision(service.Id, service.Revision)?.ImageIdentity
         );
-
-    private static bool HasDatabase(Service service, Mount mount) =>
-        !mount.ReadOnly && DatabaseImage.MayBeIn(service.Container, mount);
 
     private DataCopy? FindNewestBackup() =>
         DataInventory
