@@ -3,6 +3,8 @@ namespace Gantry.Model.Services;
 /// <summary>Tells which bind mounts may hold data, as far as the compose file shows it. See decision 0067.</summary>
 public static class HostPaths
 {
+    private static readonly string[] DisposableNames = ["cache", ".cache", "caches", "log", "logs", "tmp", "temp"];
+
     private static readonly string[] TemporaryTrees = ["/tmp/", "/var/tmp/", "/dev/shm/"];
 
     private static readonly string[] SystemTrees =
@@ -53,6 +55,10 @@ public static class HostPaths
                 || SystemTrees.Any(tree => path.StartsWith(tree, StringComparison.Ordinal))
             );
     }
+
+    /// <summary>Whether a path in a container looks like that of a cache, of logs or of a part of the system.</summary>
+    public static bool IsDisposable(string target) =>
+        target.Split('/').Intersect(DisposableNames).Any() || IsSystem(new Mount(MountType.Bind, target, target));
 
     /// <summary>Returns the writable paths of the node in which a later task expects the data of an earlier one.</summary>
     public static IEnumerable<string> GetWritable(ContainerSpec container) =>

@@ -114,7 +114,11 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
         var signal = task.Container.StopSignal ?? (image.Config?.StopSignal is { Length: > 0 } own ? own : "SIGTERM");
         var mounted = task with { Container = task.Container with { StopSignal = signal } };
         var paths = GetAnonymousPaths(task, image).ToList();
-        await new LeftDatabaseCheck(context.Engine, context.Volumes, context.Self.Id).RunAsync(task, paths, ct);
+        var left = await new LeftVolumeCheck(context.Engine, context.Volumes, context.Self.Id).RunAsync(
+            task,
+            paths,
+            ct
+        );
         foreach (var path in paths)
             mounted = await MountAnonymousAsync(mounted, path, onWaiting, ct);
         var prepared = await context.Volumes.MountAsync(
@@ -122,7 +126,7 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
             () => CreateContainerAsync(mounted, image, ct),
             ct
         );
-        return prepared with { Warnings = [.. prepared.Warnings, .. DescribeImageVolumes(task, image)] };
+        return prepared with { Warnings = [.. prepared.Warnings, .. left, .. DescribeImageVolumes(task, image)] };
     }
 
     private static IEnumerable<string> GetAnonymousPaths(AssignedTask task, ImageDetails image) =>

@@ -111,6 +111,40 @@ public sealed class ProjectVolumeTests
     }
 
     [Fact]
+    public async Task A_folder_keeps_its_data_when_the_compose_file_moves_to_another_level()
+    {
+        const string Moved = "deploy shop --yes -f deploy/compose.yaml --project-root .";
+        await using var cluster = await StartAsync(Compose(Folder));
+        GetDatabase(cluster).WriteFile(Rows, "orders");
+        cluster.Stepped += () =>
+            Assert.All(cluster.RunningContainers(), db => Assert.Equal("orders", db.ReadFile(Rows)));
+        cluster.WriteFile("deploy/compose.yaml", Compose("../data:/data"));
+
+        await cluster.RunAsync(Moved);
+        await cluster.RunAsync("stack rm shop --yes");
+        await cluster.RunAsync(Moved);
+        cluster.WriteFile("deploy/compose.yaml", Compose("../data:/data', './data:/other"));
+        await cluster.RunAsync(Moved);
+
+        Assert.Empty(Directory.GetFiles(GetDatabase(cluster).Resolve("/other")));
+    }
+
+    [Theory]
+    [InlineData("--replace-files data", "v1")]
+    [InlineData("", "orders")]
+    public async Task A_new_stack_mounts_at_a_read_only_path_what_the_removed_one_had(string options, string expected)
+    {
+        await using var cluster = await StartAsync(Compose(Folder));
+        GetDatabase(cluster).WriteFile(Rows, "orders");
+        await cluster.DeployAsync("shop", Compose($"{Folder}:ro"), options);
+        await cluster.RunAsync("stack rm shop --yes");
+
+        await cluster.DeployAsync("shop", Compose($"{Folder}:ro"));
+
+        Assert.Equal(expected, GetDatabase(cluster).ReadFile(Rows));
+    }
+
+    [Fact]
     public async Task Only_a_command_that_names_its_volume_deletes_the_data_of_a_folder()
     {
         const string Removal = "volume rm shop_project-files.data";

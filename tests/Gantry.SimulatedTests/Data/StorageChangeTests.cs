@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Gantry.Cli.Output;
 using Gantry.SimulatedTests.Simulation;
+using Gantry.Testing;
 
 namespace Gantry.SimulatedTests.Data;
 
@@ -34,6 +35,8 @@ public sealed partial class StorageChangeTests
     [InlineData($"/srv/a:{Database}", $"/srv/b:{Database}", "/srv/a /srv/b", "rows", Verdict.Quiet)]
     [InlineData($"/srv/a:{Database}", $"/srv/./a/:{Database}", "/srv/a", "rows", Verdict.Quiet)]
     [InlineData($"/srv/b:{Database}", $"bound:{Database}", "/srv/b", "rows", Verdict.Quiet)]
+    [InlineData($"bound:{Database}", $"/srv/b:{Database}", "/srv/b", "rows", Verdict.Quiet)]
+    [InlineData($"bound:{Database}", $"renamed:{Database}", "/srv/b", "rows", Verdict.Quiet)]
     public async Task Files_that_would_be_left_for_empty_storage_stop_a_database_and_warn_others(
         string before,
         string after,
@@ -79,6 +82,34 @@ public sealed partial class StorageChangeTests
         Assert.Equal("x", Assert.Single(cluster.RunningContainers()).ReadFile($"{Database}/rows"));
     }
 
+    [Theory]
+    [InlineData(".gitkeep", ExitCode.Error)]
+    [InlineData("rows", ExitCode.Ok)]
+    [Trait(Needs.Name, Needs.Root)]
+    public async Task A_database_leaves_its_volume_only_for_a_project_folder_with_files(string file, int exitCode)
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose($"data:{Database}"));
+        Write(cluster["one"], "shop_data", "rows");
+        cluster.WriteFile($"pg/{file}", "x");
+
+        await cluster.DeployAsync("shop", Compose($"./pg:{Database}"), exitCode: exitCode);
+    }
+
+    [Theory]
+    [InlineData("/srv/a")]
+    [InlineData("./uploads")]
+    [Trait(Needs.Name, Needs.Root)]
+    public async Task A_strict_deploy_accepts_storage_that_keeps_its_service_on_a_node(string source)
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        var compose = $"services: {{db: {{image: 'sim:runs', volumes: ['{source}:/uploads']}}}}";
+        Array.ForEach([.. cluster.Nodes], node => Write(node, "/srv/a", "photo"));
+
+        await cluster.DeployAsync("shop", compose, "--strict");
+        await cluster.DeployAsync("shop", compose.Replace("sim:runs", "sim:v2", StringComparison.Ordinal), "--strict");
+    }
+
     [Fact]
     public async Task A_strict_deploy_refuses_what_would_be_a_warning()
     {
@@ -114,6 +145,7 @@ public sealed partial class StorageChangeTests
         );
 
         Assert.Equal(isRefused, Assert.Single(cluster.RunningContainers()).Id == old.Id);
+        Assert.Equal(!isRefused, result.Error.Contains("starts without the files", StringComparison.Ordinal));
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
         await cluster.RunAsync($"deploy shop --yes {AcceptRegex().Match(result.Error).Value}");
         Assert.NotEqual(old.Id, Assert.Single(cluster.RunningContainers()).Id);
@@ -135,5 +167,6 @@ public sealed partial class StorageChangeTests
             volumes:
               data: {}
               bound: {driver_opts: {type: none, o: bind, device: /srv/b} }
+              renamed: {driver_opts: {type: none, o: bind, device: /srv/b/} }
             """;
 }

@@ -58,7 +58,7 @@ internal sealed class DeliveryMessages(
 
         resolution.NoteKeptOwners(mounts.Root, sent.Files.FindAll(file => file.IsTracked), builder.Next!.Files);
         if (comparison.Replaced.Count > 0)
-            Note(
+            resolution.Note(
                 "files_replaced",
                 $"This deploy replaces {mounts.FormatPaths(comparison.Replaced)}. The node keeps the old content in another volume."
             );
@@ -67,7 +67,7 @@ internal sealed class DeliveryMessages(
             .Where(path => !comparison.Changed.Any(changed => ProjectFile.Contains(path, changed)))
             .ToList();
         if (idle.Count > 0 && builder.Previous is not null)
-            Note(
+            resolution.Note(
                 "nothing_replaced",
                 $"--replace-files finds no conflict in {mounts.FormatPaths(idle)}. What containers have written there stays."
             );
@@ -87,7 +87,10 @@ internal sealed class DeliveryMessages(
             );
 
         if (builder.Withheld.Concat(omitted[FileAnswer.Data].Select(entry => entry.Key)).ToList() is [_, ..] withheld)
-            Note(WarningGroup.Status, $"Not sent, because it was declared data: {mounts.FormatPaths(withheld)}.");
+            resolution.Note(
+                WarningGroup.Status,
+                $"Not sent, because it was declared data: {mounts.FormatPaths(withheld)}."
+            );
         if (builder.Spared is [var first, ..])
             (sent.IsFromGit ? resolution.Notes : resolution.Warnings).Add(
                 new(
@@ -150,8 +153,6 @@ internal sealed class DeliveryMessages(
         resolution.Conflicts.Add(
             new(message, [.. kinds.Select(kind => new FileAnswer(kind, Format(entry))).Where(resolution.Rules.Allows)])
         );
-
-    private void Note(string kind, string message) => resolution.Notes.Add(new(kind, [message]));
 
     private string Format(string entry) => ProjectPath.Join(mounts.Root, entry);
 }

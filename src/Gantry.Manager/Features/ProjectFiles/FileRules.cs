@@ -3,6 +3,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.ProjectFiles;
+using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.ProjectFiles;
@@ -59,12 +60,39 @@ internal sealed class FileRules
         var stored = ReadStored(context.Tx.State, stack);
         if (declared.Except(stored).ToList() is not [_, ..] added)
             return;
-        context.Tx.Put(new StoredFileAnswers(stack, [.. added.UnionBy(stored, answer => answer.Path)]));
+        context.Tx.Put(
+            GetRecord(context.Tx.State, stack) with
+            {
+                Answers = [.. added.UnionBy(stored, answer => answer.Path)],
+            }
+        );
         context.RecordEvent(
             EventType.StackFilesDeclared,
             $"{context.Actor} declared in stack {stack}: {string.Join("; ", added.Select(answer => answer.Describe()))}.",
             stack
         );
+    }
+
+    /// <summary>Remembers the volumes that a deploy replaces with the project's files, so that a new stack does not mount them again.</summary>
+    public static void StoreGivenUpVolumes(Transaction tx, StackSpec stack)
+    {
+        var mounts = stack.Services.SelectMany(service => service.Container.Mounts).ToList();
+        var replaced = MountResolution
+            .ListDeployed(tx.Base, stack.Name)
+            .Select(use => use.Mount)
+            .Where(old => old.IsProjectVolume())
+            .Where(old =>
+                mounts.Exists(mount => mount.Type == MountType.Project && mount.ProjectPath == old.ProjectPath)
+            );
+
+        var record = GetRecord(tx.State, stack.Name);
+        var earlier = record.GivenUpVolumes ?? [];
+        var volumes = earlier
+            .Union(replaced.Select(old => old.Source!))
+            .Where(volume => !mounts.Exists(mount => mount.Source == volume))
+            .ToList();
+        if (!volumes.SequenceEqual(earlier))
+            tx.Put(record with { GivenUpVolumes = volumes });
     }
 
     /// <returns><c>config</c> or <c>data</c>, by the rule that is nearest to the path; null if there is none.</returns>
@@ -101,5 +129,8 @@ internal sealed class FileRules
     }
 
     private static IReadOnlyList<FileAnswer> ReadStored(Snapshot state, string stack) =>
-        state.FindByName<StoredFileAnswers>(stack)?.Answers ?? [];
+        GetRecord(state, stack).Answers;
+
+    private static StoredFileAnswers GetRecord(Snapshot state, string stack) =>
+        state.FindByName<StoredFileAnswers>(stack) ?? new(stack, []);
 }

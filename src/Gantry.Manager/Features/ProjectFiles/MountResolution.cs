@@ -56,6 +56,8 @@ internal sealed record MountResolution(
 
     public void Warn(string kind, string message) => Warnings.Add(new(kind, [message]));
 
+    public void Note(string kind, string message) => Notes.Add(new(kind, [message]));
+
     /// <summary>Tells the user who has run <c>chown</c> on a part of a source, or on a private file, why nothing changes.</summary>
     public void NoteKeptOwners(string root, IReadOnlyList<ProjectFile> sent, IReadOnlyList<ProjectFile> delivered)
     {

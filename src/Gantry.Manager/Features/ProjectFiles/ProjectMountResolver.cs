@@ -29,7 +29,12 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
         var resolved = groups.Count == 0 ? Stack : RewriteStack();
         List<SuspectedDanger> dangers = [];
         if (resolution.Problems.Count == 0)
-            dangers = [.. FindAbandonedVolumes(resolved), .. FindAbandonedFolders(resolved)];
+            dangers =
+            [
+                .. FindAbandonedVolumes(resolved),
+                .. FindAbandonedFolders(resolved),
+                .. FindEmptyReplacements(resolved),
+            ];
         return new(resolved, resolution.Trees, resolution.Warnings, [.. resolution.Problems.Distinct()], dangers)
         {
             Notes = resolution.Notes,
@@ -59,7 +64,7 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
     /// <returns>The volume that the group mounts; null if it is resolved without one.</returns>
     private VolumeMounts? Place(ProjectMountGroup group)
     {
-        var (current, root) = FindVolume(group.Root);
+        var (current, root) = new ProjectVolumeLookup(resolution).Find(group.Root, FindWritableRoot(group) is not null);
         var startsOver = resolution.Rules.Replaced.Contains(group.Root) && !CanReplaceInVolume(group, current);
         if (!startsOver)
         {
@@ -156,26 +161,6 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
         };
     }
 
-    /// <returns>The volume that holds the path now, if any, and the path of the project that is its root.</returns>
-    private (ProjectVolumeName? Volume, string Root) FindVolume(string path)
-    {
-        List<ProjectVolumeName?> candidates = resolution.FindDeployed(path) is { } mount
-            ? [ProjectVolumeName.Parse(mount.Source!)]
-            : [.. resolution.Volumes.Keys];
-        var matches = new List<(ProjectVolumeName Volume, string Root)>();
-        foreach (var root in ProjectPath.GetSelfAndParents(path))
-        {
-            var key = ProjectVolumeName.GetKey(root);
-            foreach (var volume in candidates.OfType<ProjectVolumeName>().Where(volume => volume.Key == key))
-                matches.Add((volume, root));
-        }
-
-        return matches
-            .OrderByDescending(match => IsMounted(match.Volume))
-            .ThenByDescending(match => match.Volume.Number)
-            .FirstOrDefault();
-    }
-
     private ProjectVolumeName CreateVolumeName(string path)
     {
         var related = resolution.Volumes.Keys.Where(volume =>
@@ -229,7 +214,7 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
         var root = mounts.Root;
         var tree = resolution.FindSource(root)?.Tree;
         if (!resolution.Volumes.ContainsKey(volume) && !IsMounted(volume))
-            resolution.Warn(
+            resolution.Note(
                 "mount_volume",
                 resolution.FindSource(root) is { Tree: null }
                     ? $"{root} does not exist, so its tasks start with the empty volume {volume}."
@@ -332,6 +317,29 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
                     $"{Stack.Name}_{service} would start without its data at {mount.Target}, which is in {old.Source} of its node. To keep the data, mount that path. To use the project's files, deploy with --replace-files {path}."
                 );
         }
+    }
+
+    // The state has only the digest of a mount's files, so the other finders cannot tell that there are none.
+    private IEnumerable<SuspectedDanger> FindEmptyReplacements(StackSpec resolved)
+    {
+        var before = DeclaredStack.Read(State, Stack.Name);
+        foreach (var spec in resolved.Services)
+        {
+            foreach (var mount in spec.Container.Mounts.Where(IsNewAndEmpty))
+            {
+                if (StorageChangeFinder.FindLeftVolume(before, spec, mount.Target) is { } danger)
+                    yield return danger;
+            }
+        }
+    }
+
+    private bool IsNewAndEmpty(Mount mount)
+    {
+        if (!mount.IsProjectVolume() || resolution.Volumes.ContainsKey(ProjectVolumeName.Parse(mount.Source!)!))
+            return false;
+
+        var files = resolution.FindSource(mount.ProjectPath!)?.Tree?.Files;
+        return files?.All(file => file.IsFolder || VolumeTreeBuilder.IsPlaceholder(file)) is true;
     }
 
     // The source was renamed, the compose file has moved, or the mount has become one of another kind.

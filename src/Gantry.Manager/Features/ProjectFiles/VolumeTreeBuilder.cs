@@ -82,8 +82,8 @@ internal sealed class VolumeTreeBuilder
             .TakeWhile(folder => !_mixed.Contains(folder))
             .LastOrDefault(path);
 
-    // Such a file only makes git create the folder.
-    private static bool IsPlaceholder(ProjectFile file) =>
+    /// <summary>Whether the file only makes git create its folder.</summary>
+    public static bool IsPlaceholder(ProjectFile file) =>
         file.Path.Length > 0
         && Path.GetFileName(file.Path) is ".gitkeep" or ".keep" or ".gitignore" or "README" or "README.md";
 

@@ -45,6 +45,7 @@ internal sealed class DeployCommitter(
         if (CheckAdmission(tx.State, spec, request) is { } rejected)
             return rejected;
         var outcome = Store(context, spec, request);
+        FileRules.StoreGivenUpVolumes(tx, spec);
         var after = DeclaredStack.Read(tx.State, spec.Name);
 
         // Warn even if the deploy changes nothing, because existing objects differ from the file until a user removes them.

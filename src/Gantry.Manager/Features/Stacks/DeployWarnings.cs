@@ -63,6 +63,7 @@ internal static class DeployWarnings
     ) =>
         [
             new("database_upgrade", [.. DescribeUpgrades(before.State, spec, request)]),
+            new("stays_on_node", [.. HostFolderMessages.FindNotes(before.State, spec)]),
             new("certificate_failed", [.. CertificateRetryDeployHook.FindWarnings(after.State, spec, now)]),
             new("update_waits", [.. DisruptionBudget.FindWarnings(before.State, spec)]),
             new("shared_by_replicas", [.. SecondWriterFinder.DescribeReplicas(after)]),

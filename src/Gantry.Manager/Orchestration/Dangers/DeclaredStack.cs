@@ -74,6 +74,21 @@ internal sealed record DeclaredStack(
         ?? State.FindVolume(name)?.Spec
         ?? new VolumeSpec(name, External: Volumes.Any(volume => volume.Name == name));
 
+    /// <returns>The host folder or the volume that has the files of a mount; null if no node can tell what it has.</returns>
+    public string? FindPlace(Mount mount)
+    {
+        if (mount.Type == MountType.Bind)
+            return mount.Source!.Contains("{{", StringComparison.Ordinal) ? null : mount.Source;
+        if (
+            mount is not { Type: MountType.Volume, Source: { } name }
+            || GetVolumeSpec(name) is not { IsLocal: true } volume
+        )
+            return null;
+
+        var isBound = volume.Options.GetValueOrDefault("o")?.Split(',').Contains("bind") is true;
+        return isBound ? volume.Options.GetValueOrDefault("device") : name;
+    }
+
     /// <summary>Returns the volumes of a name or a name template that a node has, or had when it was removed.</summary>
     public List<string> FindExisting(string template) =>
         [

@@ -13,8 +13,6 @@ namespace Gantry.Manager.Orchestration.Dangers;
 /// </summary>
 internal static class StorageChangeFinder
 {
-    private static readonly string[] DisposableNames = ["cache", ".cache", "caches", "log", "logs", "tmp", "temp"];
-
     public static IEnumerable<SuspectedDanger> Find(DeclaredStack before, DeclaredStack after)
     {
         foreach (var service in before.Services)
@@ -37,6 +35,23 @@ internal static class StorageChangeFinder
         }
     }
 
+    /// <summary>Judges a deploy that gives a service storage without files at this path.</summary>
+    /// <returns>Null if the service has no volume there, or keeps it.</returns>
+    public static SuspectedDanger? FindLeftVolume(DeclaredStack before, ServiceSpec next, string path)
+    {
+        if (before.Find(next.Name) is not { } service)
+            return null;
+        var mount = GetDataMounts(service)
+            .FirstOrDefault(old => old.Type == MountType.Volume && old.Target.TrimEnd('/') == path.TrimEnd('/'));
+        if (mount is null || next.Container.MountsVolume(mount.Source!) || before.FindPlace(mount) is not { } from)
+            return null;
+
+        return new(Danger.EmptyStart, from, DescribeLoss(service.FullName, mount, from))
+        {
+            Change = CreateChange(before, service, mount, from),
+        };
+    }
+
     // The resolver of relative mounts judges their volumes.
     private static IEnumerable<Mount> GetDataMounts(Service service)
     {
@@ -50,11 +65,7 @@ internal static class StorageChangeFinder
     }
 
     private static bool IsDisposable(ContainerSpec container, Mount mount) =>
-        DatabaseImage.Find(container, mount.Target) is null
-        && (
-            mount.Target.Split('/').Intersect(DisposableNames).Any()
-            || HostPaths.IsSystem(mount with { Type = MountType.Bind, Source = mount.Target })
-        );
+        DatabaseImage.Find(container, mount.Target) is null && HostPaths.IsDisposable(mount.Target);
 
     private static StorageChange? FindChange(
         DeclaredStack before,
@@ -65,14 +76,13 @@ internal static class StorageChangeFinder
     )
     {
         if (
-            FindPlace(before, mount) is not { } from
-            || GetMounts(next).Any(other => IsSamePlace(FindPlace(after, other), from))
+            before.FindPlace(mount) is not { } from
+            || GetMounts(next).Any(other => IsSamePlace(after.FindPlace(other), from))
         )
             return null;
 
-        var change = new StorageChange(from, To: null, FindNodes(before.State, service, mount))
+        var change = CreateChange(before, service, mount, from) with
         {
-            IsKnownDatabase = DatabaseImage.Find(service.Container, mount.Target) is not null,
             MayMove = !service.FileSpec.Placement.Constraints.SequenceEqual(next.FileSpec.Placement.Constraints),
         };
 
@@ -81,12 +91,18 @@ internal static class StorageChangeFinder
         var replacements = FindReplacements(next, mount);
         if (replacements.Count == 0)
             return isFolder && change.IsKnownDatabase ? change : null;
-        if (replacements is not [{ Tree: null } replacement] || FindPlace(after, replacement) is not { } to)
+        if (replacements is not [{ Tree: null } replacement] || after.FindPlace(replacement) is not { } to)
             return null;
         if (!StorageChange.IsFolder(to) && after.WouldCreate(to))
             return isFolder ? change : null;
         return change with { To = to };
     }
+
+    private static StorageChange CreateChange(DeclaredStack before, Service service, Mount mount, string from) =>
+        new(from, To: null, FindNodes(before.State, service, mount))
+        {
+            IsKnownDatabase = DatabaseImage.Find(service.Container, mount.Target) is not null,
+        };
 
     private static IEnumerable<Mount> GetMounts(Service service) =>
         service
@@ -99,17 +115,6 @@ internal static class StorageChangeFinder
         var path = mount.Target.TrimEnd('/');
         var overlapping = GetMounts(next).Where(other => HostPaths.Overlap(other.Target.TrimEnd('/'), path)).ToList();
         return overlapping.Find(other => other.Target.TrimEnd('/') == path) is { } same ? [same] : overlapping;
-    }
-
-    /// <returns>The folder or volume that has the files of the mount; null if no node can tell what it has.</returns>
-    private static string? FindPlace(DeclaredStack stack, Mount mount)
-    {
-        if (mount.Type == MountType.Bind)
-            return mount.Source!.Contains("{{", StringComparison.Ordinal) ? null : mount.Source;
-        if (mount.Type != MountType.Volume || stack.GetVolumeSpec(mount.Source!) is not { IsLocal: true } volume)
-            return null;
-        var isBound = volume.Options.GetValueOrDefault("o")?.Split(',').Contains("bind") is true;
-        return isBound ? volume.Options.GetValueOrDefault("device") : mount.Source;
     }
 
     private static bool IsSamePlace(string? one, string other) =>
@@ -140,12 +145,10 @@ internal static class StorageChangeFinder
         StorageChange change
     )
     {
-        var noun = StorageChange.IsFolder(change.From) ? "folder" : "volume";
-        var text =
-            $"{next.FullName} would start without its data at {mount.Target}, which is in {noun} {change.From}. To keep the data, leave that mount as it is.";
+        var text = DescribeLoss(next.FullName, mount, change.From);
         var target =
             FindReplacements(next, mount) is [var same] && same.Target.TrimEnd('/') == mount.Target.TrimEnd('/')
-                ? FindPlace(after, same)
+                ? after.FindPlace(same)
                 : null;
         if (target is null || change.Nodes is not [var node] || VolumeNameTemplate.IsTemplate(target + change.From))
             return text;
@@ -153,6 +156,12 @@ internal static class StorageChangeFinder
         var create = StorageChange.IsFolder(target) ? $"mkdir -p {target}" : $"docker volume create {target}";
         return $"{text} To take it along, run 'gantry service scale {service.FullName}=0', then on node {node} "
             + $"`{create} && cp -a {FormatPath(change.From)}/. {FormatPath(target)}`, and deploy again.";
+    }
+
+    private static string DescribeLoss(string service, Mount mount, string place)
+    {
+        var noun = StorageChange.IsFolder(place) ? "folder" : "volume";
+        return $"{service} would start without its data at {mount.Target}, which is in {noun} {place}. To keep the data, leave that mount as it is.";
     }
 
     private static string FormatPath(string place) =>

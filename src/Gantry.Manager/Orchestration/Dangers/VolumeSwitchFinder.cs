@@ -46,7 +46,7 @@ internal static class VolumeSwitchFinder
                 if (next is null)
                     continue;
                 next = next with { ImageVolumePaths = service.ImageVolumePaths };
-                if (FindSwitch(after, service, mount, next) is { } change)
+                if (FindSwitch(before, after, service, mount, next) is { } change)
                     yield return change;
             }
         }
@@ -88,7 +88,13 @@ internal static class VolumeSwitchFinder
             .Any(name => earlier.Exists(old => VolumeNameTemplate.Matches(old, name)));
     }
 
-    private static VolumeSwitch? FindSwitch(DeclaredStack after, Service service, Mount mount, Service next)
+    private static VolumeSwitch? FindSwitch(
+        DeclaredStack before,
+        DeclaredStack after,
+        Service service,
+        Mount mount,
+        Service next
+    )
     {
         var source = mount.Source!;
         var path = mount.Target.TrimEnd('/');
@@ -96,6 +102,8 @@ internal static class VolumeSwitchFinder
         if (replacement is { Type: MountType.Tmpfs })
             return null;
         if (replacement is { Source: { } name } && Overlaps(name, source))
+            return null;
+        if (replacement is not null && IsSameFolder(before.FindPlace(mount), after.FindPlace(replacement)))
             return null;
         var volumes = after.FindExisting(source);
         if (volumes.Count == 0)
@@ -138,6 +146,10 @@ internal static class VolumeSwitchFinder
         var isNoDatabase = DatabaseImage.Find(service.Container, mount.Target) is null;
         return isRelative || (isNoDatabase && (replacement is null || after.Mounts(mount.Source!)));
     }
+
+    // A volume with a `device` is only another name for a host folder.
+    private static bool IsSameFolder(string? one, string? other) =>
+        one is not null && StorageChange.IsFolder(one) && one.TrimEnd('/') == other?.TrimEnd('/');
 
     private static bool Overlaps(string one, string other) =>
         VolumeNameTemplate.Matches(one, other) || VolumeNameTemplate.Matches(other, one);

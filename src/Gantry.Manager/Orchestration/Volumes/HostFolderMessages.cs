@@ -31,45 +31,49 @@ internal static class HostFolderMessages
             : null;
     }
 
-    /// <summary>Says for each writable host folder of a deploy whether it holds its service.</summary>
+    /// <summary>Names the writable host folders of a deploy that a service leaves, or can lose.</summary>
     public static IEnumerable<string> FindWarnings(Snapshot state, StackSpec stack) =>
-        from spec in stack.Services
-        where state.Nodes.Skip(1).Any() && !PreDeployJob.Matches(spec)
-        from path in HostPaths.GetUnshared(spec)
-        let warning = FindWarning(state, stack.Name, spec, path)
-        where warning is not null
-        select warning;
+        DescribeFolders(state, stack).Where(folder => !folder.HoldsService).Select(folder => folder.Text);
 
-    private static string? FindWarning(Snapshot state, string stack, ServiceSpec spec, string path)
+    /// <summary>Names those that keep their service on its node.</summary>
+    public static IEnumerable<string> FindNotes(Snapshot state, StackSpec stack) =>
+        DescribeFolders(state, stack).Where(folder => folder.HoldsService).Select(folder => folder.Text);
+
+    private static IEnumerable<FolderMessage> DescribeFolders(Snapshot state, StackSpec stack) =>
+        stack
+            .Services.Where(spec => state.Nodes.Skip(1).Any() && !PreDeployJob.Matches(spec))
+            .SelectMany(HostPaths.GetUnshared, (spec, path) => DescribeFolder(state, stack.Name, spec, path))
+            .OfType<FolderMessage>();
+
+    private static FolderMessage? DescribeFolder(Snapshot state, string stack, ServiceSpec spec, string path)
     {
-        var (name, before) = ($"{stack}_{spec.Name}", state.FindService(stack, spec.Name));
-        if (before is not null && HostPaths.GetUnshared(before.Spec).Contains(path))
-            return FindKnownFolderWarning(
-                state,
-                before with
-                {
-                    FileSpec = spec,
-                    Overrides = ServiceOverrides.None,
-                },
-                path
-            );
+        var name = $"{stack}_{spec.Name}";
+        if (state.FindService(stack, spec.Name) is { } before && HostPaths.GetUnshared(before.Spec).Contains(path))
+            return DescribeKnownFolder(state, before with { FileSpec = spec, Overrides = ServiceOverrides.None }, path);
         if (NamesOneNode(spec))
             return null;
-        return spec.Replicas > 1
-            ? DescribeMovable(name, path)
-            : $"{name} writes to {path} of its node. If that is a folder on a local disk, the service stays on that node, also while it is down. {HowToRelease}";
+        if (spec.Replicas > 1)
+            return new(DescribeMovable(name, path));
+
+        return new(
+            $"{name} writes to {path} of its node. If that is a folder on a local disk, the service stays on that node, also while it is down. {HowToRelease}",
+            HoldsService: true
+        );
     }
 
-    private static string? FindKnownFolderWarning(Snapshot state, Service next, string path)
+    private static FolderMessage? DescribeKnownFolder(Snapshot state, Service next, string path)
     {
         var homes = (next.HostFolders ?? []).Where(folder => folder.Path == path && folder.LeftAt is null).ToList();
         if (homes.Find(home => HostFolderRules.IsReleased(state, next, home)) is { } released)
-            return $"{next.FullName} leaves {FormatLocation(state, released)} behind, because its constraints exclude that node. Gantry does not copy the folder.";
+            return new(
+                $"{next.FullName} leaves {FormatLocation(state, released)} behind, because its constraints exclude that node. Gantry does not copy the folder."
+            );
         if (homes.Count == 0 || NamesOneNode(next.Spec))
             return null;
+
         return HostFolderRules.FindPin(state, next) is { } pin
-            ? DescribePin(state, next, pin with { Path = path })
-            : DescribeMovable(next.FullName, path);
+            ? new(DescribePin(state, next, pin with { Path = path }), HoldsService: true)
+            : new(DescribeMovable(next.FullName, path));
     }
 
     private static bool NamesOneNode(ServiceSpec spec) =>
@@ -78,4 +82,6 @@ internal static class HostFolderMessages
     private static string DescribeMovable(string service, string path) =>
         $"{service} writes to {path} of its node. If that node is lost or drained, its task moves without the data of a local folder. "
         + $"To prevent that, use a volume or the constraint node.name==NODE. {HowToShare}";
+
+    private sealed record FolderMessage(string Text, bool HoldsService = false);
 }

@@ -12,35 +12,57 @@ namespace Gantry.Worker.Volumes;
 /// The danger <c>empty-start</c> for an image that declares its volume at another path than the previous one, as PostgreSQL 18 does.
 /// Only a node that has the image can know. A task is prepared before the old one stops, so that one keeps running.
 /// </summary>
-internal sealed class LeftDatabaseCheck(IEngine engine, NodeVolumeProvisioner volumes, NodeId node)
+internal sealed class LeftVolumeCheck(IEngine engine, NodeVolumeProvisioner volumes, NodeId node)
 {
     /// <param name="paths">Where the task gets volumes without a name.</param>
+    /// <returns>A warning for each volume with other files that it leaves for a new one.</returns>
     /// <exception cref="EngineException">It would get a new one, and leave one with a database.</exception>
-    public async Task RunAsync(AssignedTask task, IReadOnlyList<string> paths, CancellationToken ct)
+    public async Task<List<string>> RunAsync(AssignedTask task, IReadOnlyList<string> paths, CancellationToken ct)
     {
         if (paths.Count == 0 || task.AcceptedDangers?.Contains(Danger.EmptyStart) is true)
-            return;
+            return [];
 
         var filter = EngineObjectFilter.FromLabel($"{AnonymousVolume.ServiceLabel}={task.Service}");
         var own = (await engine.Volumes.ListAsync(filter, ct))
             .Where(volume => volumes.IsOurs(volume) && volume.Name == GetName(task, GetPath(volume)))
             .ToList();
         if (paths.Except(own.Select(GetPath)).FirstOrDefault() is not { } added)
-            return;
+            return [];
 
-        foreach (var left in own.Where(volume => IsLeft(task, paths, volume) && HasDatabase(volume)))
+        List<string> warnings = [];
+        foreach (var left in own.Where(volume => IsLeft(task, paths, volume)))
         {
-            var name = Danger.FormatName(Danger.EmptyStart, $"{task.Stack}_{task.Service}", GetPath(left));
-            if (task.AcceptedDangers?.Contains(name) is true || !await WasInUseAsync(left, added, ct))
-                continue;
-            var template = AnonymousVolume.GetNameTemplate($"{task.Stack}_{task.Service}", GetPath(left));
+            if (await WasInUseAsync(left, added, ct) && Judge(task, left, added) is { } warning)
+                warnings.Add(warning);
+        }
+
+        return warnings;
+    }
+
+    /// <returns>A warning; null if the volume has nothing that matters.</returns>
+    private static string? Judge(AssignedTask task, VolumeDetails left, string added)
+    {
+        var service = $"{task.Stack}_{task.Service}";
+        var path = GetPath(left);
+        var name = Danger.FormatName(Danger.EmptyStart, service, path);
+        if (
+            task.AcceptedDangers?.Contains(name) is true
+            || VolumeFolder.Find(left) is not { HasPlainData: true } folder
+        )
+            return null;
+
+        var advice =
+            $"To keep the data, mount a volume with `name: \"{AnonymousVolume.GetNameTemplate(service, path)}\"` where the new image looks for it";
+        if (DatabaseFolderFinder.Find(folder).Count > 0)
             throw EngineException.CreateRefused(
                 null,
                 new EngineCallDescription("create an empty volume at", added),
-                $"the database is in volume {left.Name}, which the previous image had at {GetPath(left)}. To start empty, add --accept {name} "
-                    + $"to the deploy. To keep the data, mount a volume with `name: \"{template}\"` where the new image looks for it"
+                $"the database is in volume {left.Name}, which the previous image had at {path}. To start empty, add --accept {name} to the deploy. {advice}"
             );
-        }
+
+        if (HostPaths.IsDisposable(path) || !VolumeInspector.HasFiles(folder.DataPath))
+            return null;
+        return $"The new image starts without the files of volume {left.Name}, which the previous one had at {path}. {advice}.";
     }
 
     private static string GetPath(VolumeDetails volume) =>
@@ -51,9 +73,6 @@ internal sealed class LeftDatabaseCheck(IEngine engine, NodeVolumeProvisioner vo
         !paths.Contains(GetPath(volume))
         && !task.Container.MountsVolume(volume.Name)
         && AnonymousVolume.FindMount(task.Container, GetPath(volume)) is null;
-
-    private static bool HasDatabase(VolumeDetails volume) =>
-        VolumeFolder.Find(volume) is { HasPlainData: true } folder && DatabaseFolderFinder.Find(folder).Count > 0;
 
     private string GetName(AssignedTask task, string path) =>
         VolumeNameTemplate.Expand(
