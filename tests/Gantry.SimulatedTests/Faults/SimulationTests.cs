@@ -46,6 +46,26 @@ public sealed class SimulationTests
 
     [Theory]
     [MemberData(nameof(GetSeeds), "1 2")]
+    public async Task The_storage_steps_of_a_seed_break_no_rule(int seed)
+    {
+        var steps = StorageStep.Generate(seed);
+        if (await StorageRun.FindViolationAsync(steps) is not { } violation)
+            return;
+
+        var rest = await ShrinkAsync(steps[1..], violation, rest => StorageRun.FindViolationAsync([steps[0], .. rest]));
+        Assert.Fail($"Seed {seed}: {violation}\n[InlineData(\"{string.Join(", ", rest.Prepend(steps[0]))}\")]");
+    }
+
+    [Theory]
+    [InlineData("Switch Folder, RestartStartFirst")]
+    [InlineData("Switch Unnamed, RecreateWithoutVolumes")]
+    [InlineData("Switch Folder, Switch Volume, RestoreAndFailOver")]
+    [InlineData("Switch Project, FailUpgrade, RenameProject, Switch Volume")]
+    public async Task Fixed_lists_of_storage_steps_break_no_rule(string steps) =>
+        Assert.Null(await StorageRun.FindViolationAsync(StorageStep.ParseList(steps)));
+
+    [Theory]
+    [MemberData(nameof(GetSeeds), "1 2")]
     public Task The_project_steps_of_a_seed_break_no_rule(int seed) =>
         SimulatedProjectSequence.RunAsync(seed, steps: 20);
 
