@@ -113,6 +113,7 @@ fetch_conda_tools() {
   command -v sops >/dev/null || fetch_from_conda sops 3.13.1 sops "the test of encrypted files" go-sops
   command -v gitea >/dev/null || fetch_from_conda gitea 1.25.5 gitea "the test of the tutorial"
   command -v actionlint >/dev/null || fetch_from_conda actionlint 1.7.12 actionlint "the workflow check"
+  command -v redis-server-8 >/dev/null || fetch_from_conda redis-server 8.8.0 redis-server-8 "the upgrade of Redis"
   # For the K3s stand-in. It stays out of PATH.
   [ -x "$cache/opt/kubernetes/bin/kubelet" ] || create_conda_environment kubernetes kubernetes-{server,node,client}=1.34.3 ||
     say "the test of K3s is skipped: it needs micromamba to download Kubernetes 1.34"
