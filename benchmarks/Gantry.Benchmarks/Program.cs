@@ -40,6 +40,8 @@ Benchmark[] all =
     VolumeMoveSpeed.Benchmark,
     BackupSpeed.Benchmark,
     DatabaseUpdateSpeed.Benchmark,
+    DatabaseUpgradeSpeed.Benchmark,
+    StandbyRepairCost.Benchmark,
     MassFailureLoss.Benchmark,
     ProjectFileSpeed.Benchmark,
     FileMergeSpeed.Benchmark,
