@@ -69,8 +69,10 @@ internal sealed class DangerGuard(RequestContext call, IReadOnlyList<VolumeDiskU
                 stack
             );
 
-        // The deploy has already warned of each volume that it leaves.
-        var folders = leaving.Where(suspect => StorageChange.IsFolder(suspect.Subject));
+        // The deploy has already warned of each volume and each node that it leaves.
+        var folders = leaving.Where(suspect =>
+            StorageChange.IsFolder(suspect.Subject) && suspect.Change!.To != suspect.Subject
+        );
         var warnings = folders.ExceptBy(dangers.Select(danger => danger.Subject), suspect => suspect.Subject);
         return outcome.WithWarnings([
             new(WarningGroup.Dangers, [.. dangers.Select(Describe), .. warnings.Select(suspect => suspect.Message)]),

@@ -31,6 +31,14 @@ public static class AnonymousVolume
         return $"{service}.{VolumeNameTemplate.Slot}.{letters}-{StableHash.ComputeSha256Hex(path)[..HashLength]}";
     }
 
+    /// <summary>Whether a volume is named like one of this slot, at any path.</summary>
+    /// <param name="service">Full name.</param>
+    public static bool BelongsTo(string volume, string service, int slot)
+    {
+        var prefix = $"{service}.{slot}.";
+        return volume.StartsWith(prefix, StringComparison.Ordinal) && !volume.AsSpan(prefix.Length).Contains('.');
+    }
+
     /// <summary>Returns how to create it, with the template as its name.</summary>
     /// <param name="service">Name within the stack.</param>
     public static VolumeSpec CreateSpec(string stack, string service, ContainerSpec container, string path) =>

@@ -65,15 +65,19 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId, Co
     public async Task EnsureAnonymousAsync(VolumeSpec spec, Action<string> onWaiting, CancellationToken ct)
     {
         // The name is predictable, and another stack must not be able to plant data for the task.
-        if (
-            await FindAsync(spec.Name, ct) is { } found
-            && found.Labels.GetValueOrDefault(GantryObjectLabels.Stack) != spec.Stack
-        )
+        var found = await FindAsync(spec.Name, ct);
+        if (found is not null && found.Labels.GetValueOrDefault(GantryObjectLabels.Stack) != spec.Stack)
             throw EngineException.CreateRefused(
                 null,
                 new EngineCallDescription("mount the volume", spec.Name),
                 $"a volume with this name exists on this node, but does not belong to stack {spec.Stack}. To use its data, mount it as an external volume at that path. Otherwise remove it"
             );
+        if (found?.Labels.ContainsKey(AnonymousVolume.PathLabel) is false)
+        {
+            Markers.Adopt(spec);
+            RequestReport();
+        }
+
         await EnsureAsync(spec, mustBePlain: false, onWaiting, ct);
     }
 

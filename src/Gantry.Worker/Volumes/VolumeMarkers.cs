@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
@@ -12,6 +13,12 @@ internal sealed class VolumeMarkers
     private const int LineageLength = 16;
 
     private readonly Lock _lock = new();
+
+    /// <summary>The labels that restored volumes lack, by volume. The manager remembers what they say.</summary>
+    private readonly ConcurrentDictionary<string, IReadOnlyDictionary<string, string>> _ownerLabels = [];
+
+    /// <summary>Reports the volume as the <see cref="AnonymousVolume"/> of this spec, although a restore has created it.</summary>
+    public void Adopt(VolumeSpec spec) => _ownerLabels[spec.Name] = spec.Labels;
 
     /// <summary>Updates the marker of a volume to what the manager has assigned.</summary>
     /// <param name="getAssigned">
@@ -74,14 +81,17 @@ internal sealed class VolumeMarkers
         && (one.Generation, one.State, one.Lineage) == (other.Generation, other.State, other.Lineage)
         && one.Slots.SequenceEqual(other.Slots);
 
-    private static VolumeCopy? AddOwner(VolumeDetails volume, VolumeCopy? copy) =>
-        volume.Labels.TryGetValue(AnonymousVolume.PathLabel, out var path)
-        && volume.Labels.TryGetValue(AnonymousVolume.ServiceLabel, out var service)
-        && volume.Labels.TryGetValue(GantryObjectLabels.Stack, out var stack)
-            ? (copy ?? new VolumeCopy(volume.Name, 0, VolumeCopyState.Current)) with
-            {
-                Service = $"{stack}_{service}",
-                Path = path,
-            }
-            : copy;
+    private VolumeCopy? AddOwner(VolumeDetails volume, VolumeCopy? copy)
+    {
+        var labels = _ownerLabels.GetValueOrDefault(volume.Name) ?? volume.Labels;
+        if (
+            !labels.TryGetValue(AnonymousVolume.PathLabel, out var path)
+            || !labels.TryGetValue(AnonymousVolume.ServiceLabel, out var service)
+            || !volume.Labels.TryGetValue(GantryObjectLabels.Stack, out var stack)
+        )
+            return copy;
+
+        copy ??= new VolumeCopy(volume.Name, 0, VolumeCopyState.Current);
+        return copy with { Service = $"{stack}_{service}", Path = path };
+    }
 }

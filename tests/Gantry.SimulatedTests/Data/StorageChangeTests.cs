@@ -111,6 +111,51 @@ public sealed partial class StorageChangeTests
     }
 
     [Fact]
+    public async Task A_database_does_not_leave_its_volume_for_memory_unasked()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose($"data:{Database}"));
+        Write(cluster["one"], "shop_data", "rows");
+
+        var next = $"services: {{db: {{image: 'sim:runs', tmpfs: [{Database}]}}}}";
+        var refused = await cluster.DeployAsync("shop", next, exitCode: ExitCode.Error);
+
+        Assert.Contains(Warning, refused.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_database_follows_a_constraint_to_another_node_once_its_folder_is_there()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        Write(cluster["one"], "/srv/a", "rows");
+        await cluster.DeployAsync("shop", ComposeOn("one"));
+
+        var refused = await cluster.DeployAsync("shop", ComposeOn("two"), exitCode: ExitCode.Error);
+        await cluster.RunAsync("service scale shop_db=0");
+        await cluster.DeployAsync("shop", ComposeOn("two"), exitCode: ExitCode.Error);
+        Write(cluster["two"], "/srv/a", "rows");
+        await cluster.DeployAsync("shop", ComposeOn("two"));
+
+        Assert.Contains("copy that folder to the new node", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("one")]
+    [InlineData("two")]
+    public async Task A_stack_with_a_new_name_starts_where_the_removed_one_had_its_host_folder(string node)
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        Write(cluster[node], "/srv/a", "rows");
+        await cluster.DeployAsync("shop", ComposeOn(node));
+        await cluster.RunAsync("stack rm shop --yes");
+        await cluster.DeployAsync("other", ComposeOn(node).Replace("/srv/a", "/srv/b", StringComparison.Ordinal));
+
+        await cluster.DeployAsync("webshop", Compose($"/srv/a:{Database}"));
+
+        Assert.Equal(node, Assert.Single(cluster.RunningContainers("webshop_db")).Node.Name);
+    }
+
+    [Fact]
     public async Task A_strict_deploy_refuses_what_would_be_a_warning()
     {
         await using var cluster = await TestCluster.StartAsync();
@@ -159,6 +204,9 @@ public sealed partial class StorageChangeTests
         var folder = place.StartsWith('/') ? node.GetPath(place) : node.GetVolumePath(place, "");
         File.WriteAllText(Path.Join(Directory.CreateDirectory(folder).FullName, file), "x");
     }
+
+    private static string ComposeOn(string node) =>
+        $"services: {{db: {{image: 'sim:runs', volumes: ['/srv/a:{Database}'], deploy: {{placement: {{constraints: [node.name == {node}]}}}}}}}}";
 
     private static string Compose(string mount) =>
         $$"""

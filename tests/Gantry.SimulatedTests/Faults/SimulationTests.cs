@@ -58,8 +58,12 @@ public sealed class SimulationTests
 
     [Theory]
     [InlineData("Switch Folder, RestartStartFirst")]
-    [InlineData("Switch Unnamed, RecreateWithoutVolumes")]
+    [InlineData("Switch Unnamed, RecreateWithoutVolumes, RecreateWithoutVolumes, Recreate")]
     [InlineData("Switch Folder, Switch Volume, RestoreAndFailOver")]
+    [InlineData("Switch Volume, Switch Folder, Switch OtherFolder, Switch Bound")]
+    [InlineData("Switch Project, Switch Volume, Force Folder")]
+    [InlineData("Switch Bound, Switch Unnamed, Force Unnamed")]
+    [InlineData("Switch Folder, Force Volume, RestoreAndFailOver, Switch Folder")]
     [InlineData("Switch Project, FailUpgrade, RenameProject, Switch Volume")]
     public async Task Fixed_lists_of_storage_steps_break_no_rule(string steps) =>
         Assert.Null(await StorageRun.FindViolationAsync(StorageStep.ParseList(steps)));

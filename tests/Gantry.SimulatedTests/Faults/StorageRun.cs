@@ -63,7 +63,7 @@ internal sealed partial class StorageRun
         return null;
     }
 
-    [GeneratedRegex(@"--accept \S+@[0-9a-f]+(,\S+@[0-9a-f]+)*")]
+    [GeneratedRegex(@"--accept \S+")]
     private static partial Regex AcceptRegex();
 
     [GeneratedRegex("'gantry ((?:backup restore|service scale) [^']+)'")]
@@ -91,6 +91,7 @@ internal sealed partial class StorageRun
     {
         string[] rows = [.. SimulatedDatabase.ReadRows(Server), $"{_cluster.Time.Clock.GetUtcNow():O}"];
         SimulatedDatabase.WriteRows(Server, rows);
+        await CrowdAsync(Server.Node);
         // Long enough for a sync of the standby copy.
         await _cluster.AdvanceAsync(TimeSpan.FromSeconds(25));
 
@@ -100,6 +101,12 @@ internal sealed partial class StorageRun
             outcome = await SwitchAsync(step.Storage, accepts: step.Action == StorageAction.Force);
         else
             await ChangeAsync(step.Action);
+        // Nothing remembers the node of a volume that was deleted on request.
+        if (
+            step.Action == StorageAction.RecreateWithoutVolumes
+            && _file is { Storage: Storage.Bound, AdvisedVolume: null }
+        )
+            outcome = Outcome.AnyRows;
         await _cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
 
         Assert.False(_database.HadSecondWriter, "Writers: two servers have run on the same files");
@@ -107,6 +114,24 @@ internal sealed partial class StorageRun
         var found = SimulatedDatabase.ReadRows(Server);
         Assert.True(found.Length > 0 || outcome == Outcome.AnyRows, $"Empty: {Server} has no rows");
         Assert.True(found.SequenceEqual(rows) || outcome != Outcome.SameRows, $"Rows: {Server} has other rows");
+    }
+
+    /// <summary>Makes the scheduler prefer another node, so that only a rule keeps the database with its data.</summary>
+    private async Task CrowdAsync(TestNode node)
+    {
+        var file = Path.GetFullPath(_cluster.GetClientPath("../crowd.yaml"));
+        _cluster.WriteFile(
+            file,
+            $$"""
+            services:
+              main:
+                image: 'sim:runs'
+                deploy:
+                  placement: {constraints: [node.name == {{node}}]}
+                  resources: {reservations: {cpus: '0.5', memory: 500M} }
+            """
+        );
+        await RunAsync($"deploy crowd --yes -f {file}");
     }
 
     private Task ChangeAsync(StorageAction action) =>
@@ -201,7 +226,10 @@ internal sealed partial class StorageRun
         var result = await _cluster.TryRunAsync("up");
         _cluster.Client.IsTerminal = false;
 
-        Assert.True(_cluster.RunningContainers().Count == 1, "Empty: a second stack runs beside the first");
+        Assert.True(
+            _cluster.RunningContainers().Count(container => container.Service != "crowd_main") == 1,
+            "Empty: a second stack runs beside the first"
+        );
         if (NameRegex().Match(result.Out + result.Error) is { Success: true } name)
             await DeployAsync(_file with { Name = name.Groups[1].Value });
     }

@@ -11,8 +11,8 @@ internal sealed record StorageChange(string From, string? To, IReadOnlyList<stri
     /// <summary>The compose file shows that the data is a database.</summary>
     public bool IsKnownDatabase { get; init; }
 
-    /// <summary>The change may take the service to another node.</summary>
-    public bool MayMove { get; init; }
+    /// <summary>The names of the nodes on which the service may run afterwards; null if it stays on its <see cref="Nodes"/>.</summary>
+    public IReadOnlyList<string>? NextNodes { get; init; }
 
     public IEnumerable<string> Places => To is null ? [From] : [From, To];
 
@@ -21,22 +21,26 @@ internal sealed record StorageChange(string From, string? To, IReadOnlyList<stri
     /// <summary>Whether nodes have confirmed that the old storage has files, and that the new one has none.</summary>
     public bool LeavesFiles(IReadOnlyList<VolumeDiskUsage> contents)
     {
-        if (!FindAnswers(contents, From, onAnyNode: false).Exists(answer => answer.HasFiles is true))
+        if (!FindAnswers(contents, From, Nodes).Exists(answer => answer.HasFiles is true))
             return false;
         if (To is null)
             return true;
-        var answers = FindAnswers(contents, To, onAnyNode: MayMove || !IsFolder(To));
+        var answers = FindAnswers(contents, To, IsFolder(To) ? NextNodes ?? Nodes : null);
         return answers.Count > 0 && answers.TrueForAll(answer => answer.HasFiles is false);
     }
 
     public bool IsDatabase(IReadOnlyList<VolumeDiskUsage> contents) =>
-        IsKnownDatabase
-        || FindAnswers(contents, From, onAnyNode: false).Exists(answer => answer.DatabaseFolders?.Count > 0);
+        IsKnownDatabase || FindAnswers(contents, From, Nodes).Exists(answer => answer.DatabaseFolders?.Count > 0);
 
-    private List<VolumeDiskUsage> FindAnswers(IReadOnlyList<VolumeDiskUsage> contents, string place, bool onAnyNode) =>
+    /// <param name="nodes">Null for all.</param>
+    private static List<VolumeDiskUsage> FindAnswers(
+        IReadOnlyList<VolumeDiskUsage> contents,
+        string place,
+        IReadOnlyList<string>? nodes
+    ) =>
         [
             .. contents.Where(answer =>
-                VolumeNameTemplate.Matches(place, answer.Name) && (onAnyNode || Nodes.Contains(answer.Node))
+                VolumeNameTemplate.Matches(place, answer.Name) && nodes?.Contains(answer.Node) is not false
             ),
         ];
 }

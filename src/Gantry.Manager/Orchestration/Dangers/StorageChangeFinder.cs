@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
@@ -25,7 +26,7 @@ internal static class StorageChangeFinder
                 if (FindChange(before, after, service, mount, next) is { } change)
                     yield return new SuspectedDanger(
                         Danger.EmptyStart,
-                        change.From,
+                        mount.Source!,
                         Describe(after, service, mount, next, change)
                     )
                     {
@@ -46,7 +47,7 @@ internal static class StorageChangeFinder
         if (mount is null || next.Container.MountsVolume(mount.Source!) || before.FindPlace(mount) is not { } from)
             return null;
 
-        return new(Danger.EmptyStart, from, DescribeLoss(service.FullName, mount, from))
+        return new(Danger.EmptyStart, mount.Source!, DescribeLoss(service.FullName, mount, from))
         {
             Change = CreateChange(before, service, mount, from),
         };
@@ -58,9 +59,7 @@ internal static class StorageChangeFinder
         var container = service.FileSpec.Container;
         var paths = HostPaths.GetWritable(container).Except(service.FileSpec.Placement.SharedFolders ?? []).ToList();
         var folders = container.Mounts.Where(mount => mount.Type == MountType.Bind && paths.Contains(mount.Source!));
-        var volumes = MountCoverage
-            .GetVolumeMounts(service)
-            .Where(mount => ProjectVolumeName.Parse(mount.Source!) is null);
+        var volumes = MountCoverage.GetVolumeMounts(service).Where(mount => !mount.IsProjectVolume());
         return folders.Concat(volumes).Where(mount => !mount.ReadOnly && !IsDisposable(container, mount));
     }
 
@@ -75,28 +74,58 @@ internal static class StorageChangeFinder
         Service next
     )
     {
-        if (
-            before.FindPlace(mount) is not { } from
-            || GetMounts(next).Any(other => IsSamePlace(after.FindPlace(other), from))
-        )
+        if (before.FindPlace(mount) is not { } from)
             return null;
 
-        var change = CreateChange(before, service, mount, from) with
-        {
-            MayMove = !service.FileSpec.Placement.Constraints.SequenceEqual(next.FileSpec.Placement.Constraints),
-        };
+        var change = CreateChange(before, service, mount, from);
+        change = change with { NextNodes = FindNextNodes(after.State, next, change.Nodes) };
+        if (GetMounts(next).Any(other => IsSamePlace(after.FindPlace(other), from)))
+            return LeavesNode(after.State, service, next, from) ? change with { To = from } : null;
 
         // VolumeSwitchFinder judges a volume that gives way to none, or to a new one.
         var isFolder = StorageChange.IsFolder(from);
         var replacements = FindReplacements(next, mount);
         if (replacements.Count == 0)
             return isFolder && change.IsKnownDatabase ? change : null;
+        if (replacements is [{ Type: MountType.Tmpfs }])
+            return change.IsKnownDatabase ? change : null;
         if (replacements is not [{ Tree: null } replacement] || after.FindPlace(replacement) is not { } to)
             return null;
         if (!StorageChange.IsFolder(to) && after.WouldCreate(to))
             return isFolder ? change : null;
-        return change with { To = to };
+        return change with { To = to, NextNodes = FindHomes(after.State, service, next, replacement, change) };
     }
+
+    /// <summary>Returns the <see cref="StorageChange.NextNodes"/>. Storage that the service has used before takes it back to its node.</summary>
+    private static IReadOnlyList<string>? FindHomes(
+        Snapshot state,
+        Service service,
+        Service next,
+        Mount replacement,
+        StorageChange change
+    )
+    {
+        var folders = (service.HostFolders ?? [])
+            .Where(folder => folder.Path == replacement.Source && folder.LeftAt is null)
+            .Where(folder => !HostFolderRules.IsReleased(state, next, folder))
+            .Select(folder => folder.Node);
+        var volumes = state.FindVolume(replacement.Source!)?.Homes.Select(home => home.Node) ?? [];
+        var homes = folders.Concat(volumes).Select(node => state.GetNodeName(node)).ToList();
+        return homes.Except(change.Nodes).Any() ? homes : change.NextNodes;
+    }
+
+    /// <returns>Null if the constraints let the service stay.</returns>
+    private static List<string>? FindNextNodes(Snapshot state, Service next, IReadOnlyList<string> present)
+    {
+        var requirements = new LoadIndependentNodeRequirements(next.FileSpec.Placement);
+        var allowed = state.Nodes.Where(requirements.MeetsConstraints).Select(node => node.Name).ToList();
+        return allowed.Intersect(present).Any() ? null : allowed;
+    }
+
+    private static bool LeavesNode(Snapshot state, Service service, Service next, string path) =>
+        HostFolderRules
+            .GetMounted(state, service)
+            .Any(folder => folder.Path == path && HostFolderRules.IsReleased(state, next, folder));
 
     private static StorageChange CreateChange(DeclaredStack before, Service service, Mount mount, string from) =>
         new(from, To: null, FindNodes(before.State, service, mount))
@@ -145,12 +174,20 @@ internal static class StorageChangeFinder
         StorageChange change
     )
     {
+        if (change.To == change.From)
+            return $"{next.FullName} would start on another node, without its data in folder {change.From} of node {string.Join(", ", change.Nodes)}. "
+                + $"To take it along, run 'gantry service scale {service.FullName}=0', copy that folder to the new node, and deploy again.";
+
         var text = DescribeLoss(next.FullName, mount, change.From);
         var target =
             FindReplacements(next, mount) is [var same] && same.Target.TrimEnd('/') == mount.Target.TrimEnd('/')
                 ? after.FindPlace(same)
                 : null;
-        if (target is null || change.Nodes is not [var node] || VolumeNameTemplate.IsTemplate(target + change.From))
+        if (
+            target is null
+            || change is not { Nodes: [var node], NextNodes: null }
+            || VolumeNameTemplate.IsTemplate(target + change.From)
+        )
             return text;
 
         var create = StorageChange.IsFolder(target) ? $"mkdir -p {target}" : $"docker volume create {target}";

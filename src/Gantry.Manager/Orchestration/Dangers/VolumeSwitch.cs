@@ -21,6 +21,9 @@ internal sealed record VolumeSwitch(
     /// <summary>Where the service mounts the present volume after the deploy; null if nowhere.</summary>
     public string? NewPath { get; init; }
 
+    /// <summary>The host folder for which the present volume is only another name; null if it is none.</summary>
+    public string? Folder { get; init; }
+
     private string VolumeNames => string.Join(", ", Volumes);
 
     /// <summary>Returns the warning of a deploy that makes this change.</summary>
@@ -37,5 +40,5 @@ internal sealed record VolumeSwitch(
 
     public string DescribeEmptyStart(string volume) =>
         $"{Service} would start without its data at {Path}, which is in volume {volume}. "
-        + $"To keep the data, mount a volume with `name: \"{Source}\"` at that path.";
+        + $"To keep the data, mount {Folder ?? $"a volume with `name: \"{Source}\"`"} at that path.";
 }

@@ -103,7 +103,8 @@ internal static class VolumeSwitchFinder
             return null;
         if (replacement is { Source: { } name } && Overlaps(name, source))
             return null;
-        if (replacement is not null && IsSameFolder(before.FindPlace(mount), after.FindPlace(replacement)))
+        var folder = FindFolder(before, mount);
+        if (folder is not null && replacement is not null && folder == FindFolder(after, replacement))
             return null;
         var volumes = after.FindExisting(source);
         if (volumes.Count == 0)
@@ -113,6 +114,7 @@ internal static class VolumeSwitchFinder
         return new VolumeSwitch(next.FullName, path, source, volumes, replacement)
         {
             NewPath = moved?.Target,
+            Folder = folder,
             StartsEmpty =
                 moved is null && IsEmpty(after, replacement) && !IsDeliberate(after, service, mount, replacement),
         };
@@ -142,14 +144,14 @@ internal static class VolumeSwitchFinder
             return false;
 
         // Only the resolver of relative mounts knows whether the request replaces their files.
-        var isRelative = ProjectVolumeName.Parse(mount.Source!) is not null || replacement?.Tree is not null;
+        var isRelative = mount.IsProjectVolume() || replacement?.Tree is not null;
         var isNoDatabase = DatabaseImage.Find(service.Container, mount.Target) is null;
         return isRelative || (isNoDatabase && (replacement is null || after.Mounts(mount.Source!)));
     }
 
     // A volume with a `device` is only another name for a host folder.
-    private static bool IsSameFolder(string? one, string? other) =>
-        one is not null && StorageChange.IsFolder(one) && one.TrimEnd('/') == other?.TrimEnd('/');
+    private static string? FindFolder(DeclaredStack stack, Mount mount) =>
+        stack.FindPlace(mount) is { } place && StorageChange.IsFolder(place) ? place.TrimEnd('/') : null;
 
     private static bool Overlaps(string one, string other) =>
         VolumeNameTemplate.Matches(one, other) || VolumeNameTemplate.Matches(other, one);

@@ -11,6 +11,7 @@ internal static class HostFolderPlacementRules
     /// <summary>Adds the rules of host folders to a request that has those of volumes.</summary>
     public static PlacementRequest Apply(PlacementRequest request, Snapshot state, Service service)
     {
+        request = PreferEarlierStorage(request, state, service);
         if (!HostPaths.GetMounted(service.Spec).Any() && !HostFolderRules.HasFolders(state, service))
             return request;
 
@@ -37,6 +38,47 @@ internal static class HostFolderPlacementRules
                 ),
             ],
         };
+    }
+
+    // A folder that is new to the service may have its files only there: under another name, or copied as a refusal advises.
+    private static PlacementRequest PreferEarlierStorage(PlacementRequest request, Snapshot state, Service service)
+    {
+        if (request is not { IsTiedToData: false, Slots: [{ Slot: 1, Preferred: null } slot] })
+            return request;
+        if (service.Spec is not { Replicas: <= 1, Container.Mounts.Count: > 0 })
+            return request;
+
+        var node = FindEarlierNode(state, service) ?? FindRetainedNode(state, service);
+        return node is null ? request : request with { Slots = [slot with { Preferred = node }] };
+    }
+
+    private static NodeId? FindEarlierNode(Snapshot state, Service service)
+    {
+        foreach (var revision in state.GetRevisions(service.Id).Reverse())
+        {
+            var paths = HostPaths.GetWritable(revision.Container);
+            if (
+                service.HostFolders?.LastOrDefault(folder => folder.LeftAt is null && paths.Contains(folder.Path)) is
+                { } used
+            )
+                return used.Node;
+
+            var homes = revision.Container.GetVolumeNames().SelectMany(name => state.FindVolume(name)?.Homes ?? []);
+            if (homes.FirstOrDefault() is { } home)
+                return home.Node;
+        }
+
+        return null;
+    }
+
+    // A project that was renamed is a new stack.
+    private static NodeId? FindRetainedNode(Snapshot state, Service service)
+    {
+        var paths = HostPaths.GetUnshared(service.Spec).ToList();
+        var retained = paths.Count == 0 ? [] : state.Nodes.SelectMany(node => node.RetainedFolders ?? []);
+        return retained
+            .FirstOrDefault(entry => entry.Service == service.Name && paths.Contains(entry.Folder.Path))
+            ?.Folder.Node;
     }
 
     // A slot returns to a folder that it has left only if another replica goes on using its present one.

@@ -29,7 +29,12 @@ internal static class VolumePlacementRules
         Service service,
         ContainerSpec container,
         int slot
-    ) => HostFolderPlacementRules.Apply(ApplyVolumes(request, state, service, container, slot), state, service);
+    )
+    {
+        request = ApplyVolumes(request, state, service, container, slot);
+        request = RestoredVolumePlacementRules.Apply(request, state, service);
+        return HostFolderPlacementRules.Apply(request, state, service);
+    }
 
     private static PlacementRequest ApplyVolumes(
         PlacementRequest request,

@@ -46,7 +46,13 @@ public sealed class VolumeSwitchFinderTests
     public void A_switch_from_or_to_a_relative_mount_is_no_empty_start(string volume, string? tree, string expected)
     {
         AddVolumes(volume);
-        var before = ChangeMount(Declare("'data:/d'"), mount => mount with { Source = volume });
+        var before = ChangeMount(Declare("'data:/d'"), mount =>
+            mount with
+            {
+                Source = volume,
+                ProjectPath = volume == ProjectVolume ? "./data" : null,
+            }
+        );
         var after = ChangeMount(Declare("'other:/d'"), mount => mount with { Tree = tree });
 
         Assert.Equal(expected, Find(before, after));
