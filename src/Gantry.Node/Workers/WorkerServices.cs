@@ -1,7 +1,5 @@
-using System.Net;
 using Gantry.Host.Files;
 using Gantry.Model.Ids;
-using Gantry.Model.Networks;
 using Gantry.Nodes.Platform;
 using Gantry.Worker.Concurrency;
 using Gantry.Worker.ContainerLogs;

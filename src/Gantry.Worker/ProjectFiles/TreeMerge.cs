@@ -46,8 +46,7 @@ internal sealed class TreeMerge
 
         foreach (var path in _delivery.ReplacedData ?? [])
             ReplaceData(path);
-        foreach (var path in undone?.ReadPaths() ?? [])
-            BringBack(path, undone!);
+        undone?.ReadPaths().ForEach(path => BringBack(path, undone));
         foreach (
             var old in delivered
                 .Reverse()

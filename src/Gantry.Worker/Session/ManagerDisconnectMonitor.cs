@@ -20,6 +20,7 @@ internal sealed class ManagerDisconnectMonitor(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(PollInterval, time);
+        IReadOnlyList<StaleVolume> stale = [];
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
             // A node that has just had contact cannot be cut off at the next second.
@@ -28,12 +29,11 @@ internal sealed class ManagerDisconnectMonitor(
                 timer.Period = period;
             if (contact.IsCutOff)
                 await tasks.PostAsync(
-                    new NodeTaskReconcilerMessage.ManagerUnreachable(contact.TotalSilence),
+                    new NodeTaskReconcilerMessage.ManagerUnreachable(contact.TotalSilence) { StaleVolumes = stale },
                     stoppingToken
                 );
             await updateRouting(contact.IsCutOff, stoppingToken);
-            if (await askPeers(stoppingToken) is [_, ..] stale)
-                await tasks.PostAsync(new NodeTaskReconcilerMessage.VolumesReplaced(stale), stoppingToken);
+            stale = await askPeers(stoppingToken);
         }
     }
 }

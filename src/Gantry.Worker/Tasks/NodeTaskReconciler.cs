@@ -120,12 +120,10 @@ internal sealed partial class NodeTaskReconciler(
             case NodeTaskReconcilerMessage.Resync:
                 await CompareAsync(ct);
                 break;
-            case NodeTaskReconcilerMessage.ManagerUnreachable(var since):
+            case NodeTaskReconcilerMessage.ManagerUnreachable alone:
                 await RestoreAsync(ct);
-                StopCutOff(since);
-                break;
-            case NodeTaskReconcilerMessage.VolumesReplaced(var volumes):
-                await StopStaleUsersAsync(volumes, ct);
+                StopCutOff(alone.Since);
+                await StopStaleUsersAsync(alone.StaleVolumes, ct);
                 break;
             case NodeTaskReconcilerMessage.RunnerCompleted(var task)
                 when _runners.TryGetValue(task, out var ended) && ended.Runner.IsFinished:

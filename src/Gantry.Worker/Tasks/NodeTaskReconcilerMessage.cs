@@ -20,10 +20,11 @@ internal abstract record NodeTaskReconcilerMessage
     public sealed record RunnerCompleted(TaskId Task) : NodeTaskReconcilerMessage;
 
     /// <summary>The manager has been unreachable for this long.</summary>
-    public sealed record ManagerUnreachable(TimeSpan Since) : NodeTaskReconcilerMessage;
-
-    /// <summary>No manager is reachable, and other nodes say that these volumes have been replaced.</summary>
-    public sealed record VolumesReplaced(IReadOnlyList<StaleVolume> Volumes) : NodeTaskReconcilerMessage;
+    public sealed record ManagerUnreachable(TimeSpan Since) : NodeTaskReconcilerMessage
+    {
+        /// <summary>The volumes of this node that other nodes know to be stale.</summary>
+        public IReadOnlyList<StaleVolume> StaleVolumes { get; init; } = [];
+    }
 
     /// <summary>Reconcile everything, because the interval has passed or the engine was down.</summary>
     public sealed record Resync : NodeTaskReconcilerMessage;

@@ -62,6 +62,6 @@ internal sealed record StorageFile(Storage Storage, string Image, int Version)
             Storage.OtherFolder => SimulatedDatabase.OtherFolder,
             Storage.Bound => "bound",
             Storage.Project => "./pg",
-            _ => null,
+            Storage.Unnamed or _ => null,
         };
 }

@@ -143,7 +143,9 @@ internal sealed partial class StorageRun
             StorageAction.FailUpgrade => FailUpgradeAsync(),
             StorageAction.RenameProject => RenameProjectAsync(),
             StorageAction.RestoreAndFailOver => RestoreAndFailOverAsync(),
-            _ => RecreateAsync(removesVolumes: action == StorageAction.RecreateWithoutVolumes),
+            StorageAction.Recreate => RecreateAsync(removesVolumes: false),
+            StorageAction.RecreateWithoutVolumes => RecreateAsync(removesVolumes: true),
+            StorageAction.Switch or StorageAction.Force or _ => throw new ArgumentOutOfRangeException(nameof(action)),
         };
 
     private async Task<Outcome> SwitchAsync(Storage storage, bool accepts)

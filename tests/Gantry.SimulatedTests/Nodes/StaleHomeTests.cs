@@ -1,5 +1,4 @@
 using Gantry.SimulatedTests.Backups;
-using Gantry.SimulatedTests.Simulation;
 
 namespace Gantry.SimulatedTests.Nodes;
 

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using Gantry.SystemTests.Labs;
 using Gantry.SystemTests.Testing;
-using Gantry.Testing;
 using Gantry.Testing.Docker;
 
 namespace Gantry.SystemTests.Data;

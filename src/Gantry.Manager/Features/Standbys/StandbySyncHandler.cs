@@ -147,6 +147,27 @@ internal sealed class StandbySyncHandler(
             );
     }
 
+    // A failover must not wait for the image, or depend on its registry. No container uses the image there, so each
+    // prune removes it.
+    private async Task PrepareImageAsync(
+        BackupPlan plan,
+        List<Volume> volumes,
+        (NodeId From, NodeId To) nodes,
+        Snapshot state,
+        bool isIncremental,
+        CancellationToken ct
+    )
+    {
+        var isPrepared = isIncremental && IsImagePrepared(state, plan.Service!, plan.Status);
+        var tasks = state.FindHolders(nodes.From, volumes).Select(task => createAssignment(state, task));
+        foreach (var task in tasks.OfType<AssignedTask>())
+            await nodeClient.CallAsync(
+                nodes.To,
+                new NodeCommand.PrepareImage(isPrepared ? PullOnlyIfMissing(task) : task),
+                ct
+            );
+    }
+
     private Task RecordRepairAsync(
         Service service,
         NodeId node,
@@ -244,22 +265,7 @@ internal sealed class StandbySyncHandler(
             await volumeCopies.RefreshAsync(volumes.ConvertAll(volume => VolumeStandby.GetName(volume.Name)), ct);
         await RecordAsync(volume => volume.FindHome(nodes.To) is null ? new(nodes.To, syncedAt) : null);
 
-        // A failover must not wait for the image, or depend on its registry. No container uses the image there, so each
-        // prune removes it.
-        var state = attempt.State;
-        var isPrepared = relay.IsIncremental && IsImagePrepared(state, service, plan.Status);
-        foreach (
-            var task in state
-                .FindHolders(nodes.From, volumes)
-                .Select(t => createAssignment(state, t))
-                .OfType<AssignedTask>()
-        )
-            await nodeClient.CallAsync(
-                nodes.To,
-                new NodeCommand.PrepareImage(isPrepared ? PullOnlyIfMissing(task) : task),
-                ct
-            );
-
+        await PrepareImageAsync(plan, volumes, nodes, attempt.State, relay.IsIncremental, ct);
         return true;
 
         Task RecordAsync(Func<Volume, VolumeStandby?> getStandby) =>

@@ -2,7 +2,6 @@ using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
-using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 
@@ -82,8 +81,20 @@ internal static class StorageChangeFinder
         if (GetMounts(next).Any(other => IsSamePlace(after.FindPlace(other), from)))
             return LeavesNode(after.State, service, next, from) ? change with { To = from } : null;
 
+        return FindTarget(after, service, mount, next, change);
+    }
+
+    /// <returns>The change with the storage that takes the mount's place; null if it is not judged by its files.</returns>
+    private static StorageChange? FindTarget(
+        DeclaredStack after,
+        Service service,
+        Mount mount,
+        Service next,
+        StorageChange change
+    )
+    {
         // VolumeSwitchFinder judges a volume that gives way to none, or to a new one.
-        var isFolder = StorageChange.IsFolder(from);
+        var isFolder = StorageChange.IsFolder(change.From);
         var replacements = FindReplacements(next, mount);
         if (replacements.Count == 0)
             return isFolder && change.IsKnownDatabase ? change : null;

@@ -1,5 +1,4 @@
 using Gantry.Manager.Orchestration.Volumes;
-using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 

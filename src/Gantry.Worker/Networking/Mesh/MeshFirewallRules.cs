@@ -1,5 +1,4 @@
 using System.Net;
-using Gantry.Model.Networks;
 using Gantry.Wire;
 using Gantry.Worker.Dns;
 

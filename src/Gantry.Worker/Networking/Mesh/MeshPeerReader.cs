@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using System.Net.NetworkInformation;
 using Gantry.Model.Networks;
 using Gantry.Wire;
