@@ -1,5 +1,4 @@
 using Gantry.SystemTests.Labs;
-using Gantry.SystemTests.Testing;
 
 namespace Gantry.Benchmarks.Clusters;
 

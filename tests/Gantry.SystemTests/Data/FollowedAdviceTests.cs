@@ -18,7 +18,7 @@ public sealed partial class FollowedAdviceTests(SharedCluster shared) : IAsyncDi
         mkdir -p "$1/redis/bin" "$1/redis/lib"
         cp "$program" "$1/redis/bin/redis-server"
         cp $(ldd "$program" | awk '$3 ~ /bin\/\.\.\/lib/ { print $3 }') "$1/redis/lib"
-        printf 'FROM {{Redis7}}\nCOPY redis /usr/local\n' >"$1/Dockerfile"
+        printf 'FROM {{Redis7}}\nCOPY redis /opt/redis\nENV PATH=/opt/redis/bin:$PATH\n' >"$1/Dockerfile"
         """;
 
     private readonly string _stack = RandomStack.CreateName("advice");
@@ -40,16 +40,19 @@ public sealed partial class FollowedAdviceTests(SharedCluster shared) : IAsyncDi
         (await DeployAsync(FormatRedis(Redis7, "[CMD, redis-cli, ping]"))).ExpectSuccess();
         await ExecAsync("redis-cli", "eval", "for i = 1, 1000 do redis.call('set', i, i) end", "0");
 
-        var failed = await DeployAsync(FormatRedis(Redis8, "[CMD, redis-cli, -p, '1', ping]"));
+        var failed = await DeployAsync(FormatRedis(Redis8, "[CMD, redis-cli, -p, '1', ping]", deadline: "20s"));
 
         // The first way out is to correct the file.
-        Assert.Contains(
-            $"runs {Redis8} again: correct the cause, and deploy that",
-            failed.Errors,
-            StringComparison.Ordinal
+        Assert.True(
+            failed.Errors.Contains(
+                $"runs {Redis8} again: correct the cause, and deploy that",
+                StringComparison.Ordinal
+            ),
+            failed.Errors
         );
         (await DeployAsync(FormatRedis(Redis8, "[CMD, redis-cli, ping]"))).ExpectSuccess();
         Assert.Equal("1000", await ExecAsync("redis-cli", "dbsize"));
+        Assert.Contains("redis_version:8", await ExecAsync("redis-cli", "info", "server"), StringComparison.Ordinal);
 
         // The second one leads back to version 7.
         await FollowAsync(failed.Errors);
@@ -77,7 +80,7 @@ public sealed partial class FollowedAdviceTests(SharedCluster shared) : IAsyncDi
     [GeneratedRegex(@"'gantry (?<gantry>(?:backup|service) [^']+)'|on node \S+ `(?<shell>[^`]+)`")]
     private static partial Regex CommandRegex();
 
-    private string FormatRedis(string image, string check) =>
+    private string FormatRedis(string image, string check, string deadline = "5m") =>
         $$"""
             services:
               db:
@@ -85,7 +88,7 @@ public sealed partial class FollowedAdviceTests(SharedCluster shared) : IAsyncDi
                 volumes: [data:/data]
                 healthcheck: {test: {{check}}, interval: 1s, retries: 3}
                 deploy: {placement: {constraints: [node.name == {{Machine.Name}}]} }
-                x-gantry: {backup: {schedule: '@yearly', command: redis-cli save} }
+                x-gantry: {backup: {schedule: '@yearly', command: redis-cli save}, release: {progress_deadline: {{deadline}} } }
             volumes: {data: {} }
             """;
 
