@@ -28,14 +28,14 @@ internal static class DatabaseFolderFinder
     ];
 
     /// <returns>Paths that begin and end with a slash.</returns>
-    public static List<string> Find(VolumeFolder volume)
+    public static List<string> Find(string path)
     {
-        using var root = volume.OpenData();
+        using var root = FolderHandle.Open(path);
         return [.. Find(root, "/", MaxDepth)];
     }
 
     /// <summary>
-    /// Searches deeper and wider than <see cref="Find(VolumeFolder)"/>, one level after the other, because a database that it
+    /// Searches deeper and wider than <see cref="Find(string)"/>, one level after the other, because a database that it
     /// misses is destroyed. It runs once for each start of a task.
     /// </summary>
     /// <exception cref="IOException">The path is no folder, or cannot be read.</exception>

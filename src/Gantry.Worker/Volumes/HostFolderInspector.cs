@@ -86,27 +86,36 @@ internal sealed class HostFolderInspector(string root, TimeProvider time)
         List<VolumeDiskUsage> found = [];
         foreach (var path in paths)
         {
-            if (await HasFilesAsync(Path.Join(root, path), ct) is not { } hasFiles)
-                continue;
-            var hasDatabase = hasFiles && await HasDatabaseAsync(Path.Join(root, path), ct);
-            found.Add(
-                new VolumeDiskUsage(path, Bytes: -1, Containers: 0)
-                {
-                    HasFiles = hasFiles,
-                    DatabaseFolders = hasDatabase ? ["/"] : [],
-                }
-            );
+            if (await TryDescribeAsync(path, ct) is { } folder)
+                found.Add(folder);
         }
 
         return found;
     }
 
-    private async Task<bool?> HasFilesAsync(string path, CancellationToken ct)
+    private static VolumeDiskUsage Describe(string name, string path)
     {
+        var usage = new VolumeDiskUsage(name, Bytes: -1, Containers: 0) { HasFiles = VolumeInspector.HasFiles(path) };
+        if (usage.HasFiles is false)
+            return usage with { DatabaseFolders = [] };
+        return usage with
+        {
+            DatabaseFolders = DatabaseFolderFinder.Find(path),
+            ModifiedAt = VolumeInspector.FindLastChange(path),
+        };
+    }
+
+    /// <returns>Null for a file, and for a folder that cannot be read in time.</returns>
+    private async Task<VolumeDiskUsage?> TryDescribeAsync(string name, CancellationToken ct)
+    {
+        var path = Path.Join(root, name);
         try
         {
-            return await Task.Run<bool?>(() => File.Exists(path) ? null : VolumeInspector.HasFiles(path), ct)
+            var folder = await Task.Run(() => File.Exists(path) ? null : Describe(name, path), ct)
                 .WaitAsync(LookupTimeout, time, ct);
+            var hasDeeperDatabase =
+                folder is { HasFiles: true, DatabaseFolders: [] } && await HasDatabaseAsync(path, ct);
+            return hasDeeperDatabase ? folder! with { DatabaseFolders = ["/"] } : folder;
         }
         catch (Exception ex) when (ex is TimeoutException or IOException or UnauthorizedAccessException)
         {

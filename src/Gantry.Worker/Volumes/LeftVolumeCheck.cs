@@ -53,7 +53,7 @@ internal sealed class LeftVolumeCheck(IEngine engine, NodeVolumeProvisioner volu
 
         var advice =
             $"To keep the data, mount a volume with `name: \"{AnonymousVolume.GetNameTemplate(service, path)}\"` where the new image looks for it";
-        if (DatabaseFolderFinder.Find(folder).Count > 0)
+        if (DatabaseFolderFinder.Find(folder.DataPath).Count > 0)
             throw EngineException.CreateRefused(
                 null,
                 new EngineCallDescription("create an empty volume at", added),

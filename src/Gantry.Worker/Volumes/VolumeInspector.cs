@@ -11,6 +11,8 @@ namespace Gantry.Worker.Volumes;
 internal static class VolumeInspector
 {
     private const int SectorBytes = 512;
+    private const int MaxSampledDepth = 4;
+    private const int MaxSampledEntries = 20_000;
 
     /// <exception cref="EngineException">The engine does not answer.</exception>
     public static async Task<IReadOnlyList<VolumeDiskUsage>> InspectAsync(
@@ -24,19 +26,7 @@ internal static class VolumeInspector
         );
         return await BlockingStream.RunAsync(
             Stream.Null,
-            _ =>
-                found
-                    .Select(v =>
-                        Inspect(v, command.IsMeasured, ct) with
-                        {
-                            HasFiles = VolumeFolder.Find(v) is { HasPlainData: true } folder
-                                ? HasFiles(folder.DataPath)
-                                : null,
-                            Project = FindProjectStatus(v, ct),
-                            DatabaseFolders = command.FindsDatabases ? FindDatabases(v) : null,
-                        }
-                    )
-                    .ToList(),
+            _ => found.Select(volume => Describe(volume, command, ct)).ToList(),
             ct
         );
     }
@@ -46,8 +36,38 @@ internal static class VolumeInspector
         Directory.Exists(folder)
         && Directory.EnumerateFileSystemEntries(folder).Any(entry => Path.GetFileName(entry) != "lost+found");
 
-    private static List<string>? FindDatabases(VolumeDetails volume) =>
-        VolumeFolder.Find(volume) is { HasPlainData: true } folder ? DatabaseFolderFinder.Find(folder) : null;
+    /// <summary>Returns when a file near the top of a folder was last modified; null if there is none. It reads a bounded number of entries.</summary>
+    public static DateTimeOffset? FindLastChange(string folder)
+    {
+        var options = new EnumerationOptions
+        {
+            RecurseSubdirectories = true,
+            MaxRecursionDepth = MaxSampledDepth,
+            AttributesToSkip = FileAttributes.ReparsePoint,
+        };
+        var entries = new DirectoryInfo(folder).EnumerateFileSystemInfos("*", options).Take(MaxSampledEntries);
+        return entries.OfType<FileInfo>().Max(file => (DateTimeOffset?)file.LastWriteTimeUtc);
+    }
+
+    private static VolumeDiskUsage Describe(
+        VolumeDetails volume,
+        NodeCommand.InspectVolumes command,
+        CancellationToken ct
+    )
+    {
+        var usage = Inspect(volume, command.IsMeasured, ct);
+        if (VolumeFolder.Find(volume) is not { HasPlainData: true } folder)
+            return usage;
+
+        usage = usage with { HasFiles = HasFiles(folder.DataPath), Project = FindProjectStatus(volume, ct) };
+        if (!command.FindsDatabases)
+            return usage;
+        return usage with
+        {
+            DatabaseFolders = DatabaseFolderFinder.Find(folder.DataPath),
+            ModifiedAt = usage.ModifiedAt ?? FindLastChange(folder.DataPath),
+        };
+    }
 
     private static ProjectVolumeStatus? FindProjectStatus(VolumeDetails volume, CancellationToken ct) =>
         ProjectVolumeName.Parse(volume.Name) is not null && VolumeFolder.Find(volume) is { HasPlainData: true } folder

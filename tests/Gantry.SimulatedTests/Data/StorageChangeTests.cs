@@ -155,6 +155,72 @@ public sealed partial class StorageChangeTests
         Assert.Equal(node, Assert.Single(cluster.RunningContainers("webshop_db")).Node.Name);
     }
 
+    [Theory]
+    [InlineData("/srv/b", "PG_VERSION", ExitCode.Ok)]
+    [InlineData("/srv/b", ".gitkeep", ExitCode.Error)]
+    [InlineData("/srv/b/a", "PG_VERSION", ExitCode.Error)]
+    public async Task New_storage_must_have_the_database_in_the_same_place(string folder, string file, int exitCode)
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose($"/srv/a:{Database}"));
+        Write(cluster["one"], "/srv/a", "PG_VERSION");
+        Write(cluster["one"], folder, file);
+
+        await cluster.DeployAsync("shop", Compose($"/srv/b:{Database}"), exitCode: exitCode);
+    }
+
+    [Theory]
+    [InlineData("stack rollback shop --yes")]
+    [InlineData("deploy shop --yes")]
+    public async Task A_database_returns_to_earlier_storage_only_with_its_later_writes(string command)
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose($"data:{Database}"));
+        Write(cluster["one"], "shop_data", "rows");
+        Write(cluster["one"], "/srv/a", "rows");
+        await cluster.DeployAsync("shop", Compose($"/srv/a:{Database}"));
+        File.SetLastWriteTimeUtc(cluster["one"].GetVolumePath("shop_data", "rows"), DateTime.UnixEpoch);
+        cluster.WriteFile("compose.yaml", Compose($"data:{Database}"));
+
+        var refused = await cluster.RunAsync(command, ExitCode.Error);
+        Write(cluster["one"], "shop_data", "rows");
+        await cluster.RunAsync(command);
+
+        Assert.Contains("lacks the writes since", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData($"volumes: ['/srv/a:{Database}'], environment: {{PGDATA: {Database}/pgdata}}", "/srv/a/pgdata")]
+    [InlineData("volumes: ['/srv/a:/var/lib/postgresql']", "/srv/a/data")]
+    public async Task A_database_in_a_host_folder_gets_another_data_directory_once_its_files_are_there(
+        string keys,
+        string folder
+    )
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose($"/srv/a:{Database}"));
+        Write(cluster["one"], "/srv/a", "PG_VERSION");
+        var next = $"services: {{db: {{image: 'sim:runs', {keys}}}}}";
+
+        await cluster.DeployAsync("shop", next, exitCode: ExitCode.Error);
+        File.Delete(cluster["one"].GetPath("/srv/a/PG_VERSION"));
+        Write(cluster["one"], folder, "PG_VERSION");
+        await cluster.DeployAsync("shop", next);
+    }
+
+    [Fact]
+    public async Task Another_device_for_a_volume_that_exists_is_no_change_of_storage()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var compose = Compose($"bound:{Database}");
+        await cluster.DeployAsync("shop", compose);
+        Write(cluster["one"], "/srv/b", "rows");
+
+        var result = await cluster.DeployAsync("shop", compose.Replace("/srv/b", "/srv/c", StringComparison.Ordinal));
+
+        Assert.Contains("is used unchanged", result.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_strict_deploy_refuses_what_would_be_a_warning()
     {

@@ -47,6 +47,34 @@ public sealed class RenamedProjectTests
         Assert.Equal(warns, result.Error.Contains(Advice, StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task A_project_with_other_volumes_is_not_taken_for_a_stack_whose_folder_is_gone()
+    {
+        await using var cluster = await StartRenamedAsync(isRemoved: false);
+        cluster.WriteFile("compose.yaml", "services: {db: {image: 'sim:runs'}}");
+
+        Assert.DoesNotContain(Advice, (await cluster.RunAsync("up")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_new_stack_takes_over_a_volume_as_the_question_says()
+    {
+        await using var cluster = await StartRenamedAsync(isRemoved: false);
+        (cluster.Client.IsTerminal, cluster.Client.Input) = (true, "n\n");
+        var declined = await cluster.RunAsync("up", ExitCode.Error);
+        cluster.Client.IsTerminal = false;
+
+        Assert.Contains("'gantry stack rm shop'", declined.Out + declined.Error, StringComparison.Ordinal);
+        await cluster.RunAsync("stack rm shop --yes");
+        cluster.WriteFile(
+            "compose.yaml",
+            Shop.Replace("data: {}", "data: {name: shop_data}", StringComparison.Ordinal)
+        );
+        await cluster.RunAsync("up");
+
+        Assert.Equal("kept", Assert.Single(cluster.RunningContainers()).ReadFile("/data/row"));
+    }
+
     private static async Task<TestCluster> StartRenamedAsync(bool isRemoved)
     {
         var cluster = await TestCluster.StartAsync();

@@ -23,7 +23,7 @@ internal sealed class RenamedProjectCheck(CommandContext context, ProjectOutline
 
         var message =
             $"This project looks like stack {earlier}, but its folder now names it {target.Stack}. A new stack starts without the data of {earlier}. "
-            + $"To keep that name and its data, put `name: {earlier}` at the top of the compose file. To take over one volume, give it `name: {earlier}_VOLUME`.";
+            + $"To keep that name and its data, put `name: {earlier}` at the top of the compose file. To take over one volume, run 'gantry stack rm {earlier}' if that stack still exists, and give the volume `name: {earlier}_VOLUME`.";
         if (!context.IsInteractive || context.Get(context.Common.Yes))
         {
             context.Printer.WriteWarning(message);
@@ -68,21 +68,23 @@ internal sealed class RenamedProjectCheck(CommandContext context, ProjectOutline
             return null;
         return last.FindAll(HasOwnServices)
             .Select(deployment => deployment.Stack)
-            .FirstOrDefault(name => moved.Contains(name) || HasOwnVolumes(name, kept));
+            .FirstOrDefault(name =>
+                HasOwnVolumes(name, volumes) && (moved.Contains(name) || kept.Exists(volume => BelongsTo(volume, name)))
+            );
     }
 
     // Services of inactive profiles were not deployed.
     private bool HasOwnServices(Deployment deployment) =>
         deployment.Services.All(service => project.Services.Contains(service.Service));
 
-    private bool HasOwnVolumes(string earlier, List<VolumeItem> kept)
-    {
-        var names = kept.ConvertAll(volume => volume.Name);
-        var left = names.FindAll(name => name.StartsWith($"{earlier}_", StringComparison.Ordinal));
+    private static bool BelongsTo(VolumeItem volume, string earlier) =>
+        volume.Name.StartsWith($"{earlier}_", StringComparison.Ordinal);
 
-        // The names of unnamed volumes and of relative mounts have dots.
-        var declared = left.Select(name => name[(earlier.Length + 1)..])
-            .Where(key => !key.Contains('.', StringComparison.Ordinal));
-        return left.Count > 0 && declared.All(project.Volumes.Contains);
-    }
+    // The names of unnamed volumes and of relative mounts have dots.
+    private bool HasOwnVolumes(string earlier, IEnumerable<VolumeItem> volumes) =>
+        volumes
+            .Where(volume => BelongsTo(volume, earlier))
+            .Select(volume => volume.Name[(earlier.Length + 1)..])
+            .Where(key => !key.Contains('.', StringComparison.Ordinal))
+            .All(project.Volumes.Contains);
 }

@@ -114,18 +114,14 @@ internal sealed class VolumeCopyInspector(StateStore store, NodeClient nodeClien
     {
         var places = suspects
             .SelectMany(suspect => suspect.Change?.Places ?? [])
-            .Distinct()
+            .Union(suspects.Where(suspect => suspect.NeedsDatabaseIn is not null).Select(suspect => suspect.Subject))
             .ToLookup(StorageChange.IsFolder);
         var inFolders = InspectFoldersAsync([.. places[true]], ct);
 
         // Measuring a large volume may time out, which must not hide a database in another one.
         NodeCommand.InspectVolumes[] commands =
         [
-            new(
-                [.. suspects.Where(s => s.NeedsDatabaseIn is not null).Select(s => s.Subject).Union(places[false])],
-                IsMeasured: false,
-                FindsDatabases: true
-            ),
+            new([.. places[false]], IsMeasured: false, FindsDatabases: true),
             new([.. suspects.Where(s => s.NeedsData).Select(s => s.Subject)], IsMeasured: true),
         ];
         var answers = await Task.WhenAll(

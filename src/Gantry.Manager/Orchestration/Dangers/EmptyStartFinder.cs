@@ -57,7 +57,7 @@ internal static class EmptyStartFinder
             var old = before.Find(service.Name);
             if (old is null)
                 continue;
-            foreach (var mount in MountCoverage.GetVolumeMounts(service))
+            foreach (var mount in MountCoverage.GetStorageMounts(service))
             {
                 if (FindMovedDataFolder(old, service, mount) is { } danger)
                     yield return danger;
@@ -69,7 +69,7 @@ internal static class EmptyStartFinder
     {
         var hasPostgresFolder = HasPostgresFolder(service, mount);
         var previous = MountCoverage
-            .GetVolumeMounts(old)
+            .GetStorageMounts(old)
             .Where(other => other.Source == mount.Source && (other.Target == mount.Target || hasPostgresFolder))
             .MaxBy(other => other.Target == mount.Target);
         if (previous is null)
@@ -84,7 +84,7 @@ internal static class EmptyStartFinder
         return new SuspectedDanger(
             Danger.EmptyStart,
             mount.Source!,
-            $"{service.FullName} would create an empty database in the folder /{folder} of volume {mount.Source}, beside the one that it has. Keep PGDATA and the mount as they were, or stop the service and move its files first."
+            $"{service.FullName} would create an empty database in the folder /{folder} of {(mount.Type == MountType.Bind ? "" : "volume ")}{mount.Source}, beside the one that it has. Keep PGDATA and the mount as they were, or stop the service and move its files first."
         )
         {
             NeedsDatabaseIn = $"/{previous.Subpath?.Trim('/')}",

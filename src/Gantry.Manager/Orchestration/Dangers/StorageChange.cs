@@ -14,23 +14,42 @@ internal sealed record StorageChange(string From, string? To, IReadOnlyList<stri
     /// <summary>The names of the nodes on which the service may run afterwards; null if it stays on its <see cref="Nodes"/>.</summary>
     public IReadOnlyList<string>? NextNodes { get; init; }
 
+    /// <summary>The path, the image and <c>PGDATA</c> stay, so the database must be in the same folder of the new storage.</summary>
+    public bool KeepsLayout { get; init; }
+
+    /// <summary>The service has used <see cref="To"/> before, so its files may be outdated.</summary>
+    public bool IsReturn { get; init; }
+
     public IEnumerable<string> Places => To is null ? [From] : [From, To];
 
     public static bool IsFolder(string place) => place.StartsWith('/');
 
-    /// <summary>Whether nodes have confirmed that the old storage has files, and that the new one has none.</summary>
+    /// <summary>Whether nodes have confirmed that the old storage has files, and that the new one lacks them.</summary>
     public bool LeavesFiles(IReadOnlyList<VolumeDiskUsage> contents)
     {
-        if (!FindAnswers(contents, From, Nodes).Exists(answer => answer.HasFiles is true))
+        if (FindAnswers(contents, From, Nodes).Find(answer => answer.HasFiles is true) is not { } old)
             return false;
         if (To is null)
             return true;
         var answers = FindAnswers(contents, To, IsFolder(To) ? NextNodes ?? Nodes : null);
-        return answers.Count > 0 && answers.TrueForAll(answer => answer.HasFiles is false);
+        return answers.Count > 0 && answers.TrueForAll(answer => Lacks(answer, old));
     }
 
     public bool IsDatabase(IReadOnlyList<VolumeDiskUsage> contents) =>
         IsKnownDatabase || FindAnswers(contents, From, Nodes).Exists(answer => answer.DatabaseFolders?.Count > 0);
+
+    private bool Lacks(VolumeDiskUsage next, VolumeDiskUsage old)
+    {
+        if (next is not { HasFiles: true, DatabaseFolders: { } found })
+            return next.HasFiles is false;
+
+        // Some tools copy only whole seconds.
+        if (IsReturn && next.ModifiedAt?.ToUnixTimeSeconds() < old.ModifiedAt?.ToUnixTimeSeconds())
+            return true;
+        if (old.DatabaseFolders is not [_, ..] databases)
+            return false;
+        return KeepsLayout ? !databases.Intersect(found).Any() : found.Count == 0;
+    }
 
     /// <param name="nodes">Null for all.</param>
     private static List<VolumeDiskUsage> FindAnswers(
@@ -40,7 +59,9 @@ internal sealed record StorageChange(string From, string? To, IReadOnlyList<stri
     ) =>
         [
             .. contents.Where(answer =>
-                VolumeNameTemplate.Matches(place, answer.Name) && nodes?.Contains(answer.Node) is not false
+                answer.DatabaseFolders is not null
+                && VolumeNameTemplate.Matches(place, answer.Name)
+                && nodes?.Contains(answer.Node) is not false
             ),
         ];
 }

@@ -9,7 +9,7 @@ namespace Gantry.Manager.Orchestration.Dangers;
 
 /// <summary>
 /// Finds the changes of storage that the names do not judge: from or to a host folder, and to a volume that exists. They are
-/// an <c>empty-start</c> if the nodes find files in the old storage, and none in the new one. Pure.
+/// an <c>empty-start</c> if the nodes find files in the old storage, and none, other or older ones in the new. Pure.
 /// </summary>
 internal static class StorageChangeFinder
 {
@@ -73,7 +73,9 @@ internal static class StorageChangeFinder
         Service next
     )
     {
-        if (before.FindPlace(mount) is not { } from)
+        // A volume that exists keeps its options, whichever the file has.
+        var keepsVolume = mount.Type == MountType.Volume && next.Container.MountsVolume(mount.Source!);
+        if (keepsVolume || before.FindPlace(mount) is not { } from)
             return null;
 
         var change = CreateChange(before, service, mount, from);
@@ -104,8 +106,33 @@ internal static class StorageChangeFinder
             return null;
         if (!StorageChange.IsFolder(to) && after.WouldCreate(to))
             return isFolder ? change : null;
-        return change with { To = to, NextNodes = FindHomes(after.State, service, next, replacement, change) };
+        return change with
+        {
+            To = to,
+            NextNodes = FindHomes(after.State, service, next, replacement, change),
+            KeepsLayout = GetLayout(service, mount) == GetLayout(next, replacement),
+            IsReturn = HasMounted(after.State, service, replacement),
+        };
     }
+
+    private static (string Path, string? Subpath, string Image, string? DataFolder) GetLayout(
+        Service service,
+        Mount mount
+    ) =>
+        (
+            mount.Target.TrimEnd('/'),
+            mount.Subpath,
+            service.Container.Image,
+            service.Container.Environment.GetValueOrDefault("PGDATA")
+        );
+
+    // Only the service itself can have made a volume that is named after its slot.
+    private static bool HasMounted(Snapshot state, Service service, Mount mount) =>
+        mount.Source!.StartsWith($"{service.FullName}.", StringComparison.Ordinal)
+        || state
+            .GetRevisions(service.Id)
+            .SelectMany(revision => revision.Container.Mounts)
+            .Any(old => old.Source == mount.Source);
 
     /// <summary>Returns the <see cref="StorageChange.NextNodes"/>. Storage that the service has used before takes it back to its node.</summary>
     private static IReadOnlyList<string>? FindHomes(
@@ -190,6 +217,9 @@ internal static class StorageChangeFinder
                 + $"To take it along, run 'gantry service scale {service.FullName}=0', copy that folder to the new node, and deploy again.";
 
         var text = DescribeLoss(next.FullName, mount, change.From);
+        if (change.IsReturn)
+            return $"{text} The service has used {change.To} before, which lacks the writes since. To go on there, stop the service, and replace those files with a copy of the current ones.";
+
         var target =
             FindReplacements(next, mount) is [var same] && same.Target.TrimEnd('/') == mount.Target.TrimEnd('/')
                 ? after.FindPlace(same)

@@ -28,11 +28,13 @@ internal static class MountCoverage
                     ))
             );
 
-    /// <summary>Returns the writable volumes and host folders of a service that may hold a database.</summary>
+    /// <summary>Returns the mounts of a service's volumes and host paths.</summary>
+    public static IEnumerable<Mount> GetStorageMounts(Service service) =>
+        GetVolumeMounts(service).Concat(service.Container.Mounts.Where(mount => mount.Type == MountType.Bind));
+
+    /// <summary>Returns those that are writable, and may hold a database.</summary>
     public static IEnumerable<Mount> GetDatabaseMounts(Service service) =>
-        GetVolumeMounts(service)
-            .Concat(service.Container.Mounts.Where(mount => mount.Type == MountType.Bind))
-            .Where(mount => !mount.ReadOnly && DatabaseImage.MayBeIn(service.Container, mount));
+        GetStorageMounts(service).Where(mount => !mount.ReadOnly && DatabaseImage.MayBeIn(service.Container, mount));
 
     /// <summary>Returns the names or templates of the volumes whose files a policy saves.</summary>
     public static IReadOnlyList<string> GetSaved(Service service, VolumeBackupPolicy policy) =>
