@@ -95,6 +95,16 @@ internal static class WireSamples
         );
         yield return ("InitializedSwarm", new InitializedSwarm("m1", new() { JoinToken = "token" }), Nothing);
         yield return ("SecretValue", new SecretValue([1, 2]), Nothing);
+        yield return (
+            "StandbyDamage",
+            new StandbyDamage(
+                Time,
+                [
+                    [new("base/1", 131072)],
+                ]
+            ),
+            Nothing
+        );
         yield return ("TaskStatusReport", Status(node, task, ids.CreateTaskId()), AddStates);
         yield return (
             "WorkerHello",
