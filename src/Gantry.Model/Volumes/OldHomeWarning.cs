@@ -4,5 +4,5 @@ namespace Gantry.Model.Volumes;
 public static class OldHomeWarning
 {
     public const string Text =
-        "A node that is down does not learn of this. If it boots while it reaches no manager, it starts its services again with the old data. Keep it off, or make sure that it reaches a manager.";
+        "A node that is down learns of this only from the cluster. If it boots while it reaches no manager and no other node, it starts its services again with the old data. Keep it off until it can reach them.";
 }
