@@ -69,7 +69,9 @@ internal sealed class RenamedProjectCheck(CommandContext context, ProjectOutline
         return last.FindAll(HasOwnServices)
             .Select(deployment => deployment.Stack)
             .FirstOrDefault(name =>
-                HasOwnVolumes(name, volumes) && (moved.Contains(name) || kept.Exists(volume => BelongsTo(volume, name)))
+                moved.Contains(name)
+                    ? HasOwnVolumes(name, volumes.Where(volume => volume.Kept || volume.UsedBy.Count > 0))
+                    : kept.Exists(volume => BelongsTo(volume, name)) && HasOwnVolumes(name, kept)
             );
     }
 
@@ -80,11 +82,15 @@ internal sealed class RenamedProjectCheck(CommandContext context, ProjectOutline
     private static bool BelongsTo(VolumeItem volume, string earlier) =>
         volume.Name.StartsWith($"{earlier}_", StringComparison.Ordinal);
 
-    // The names of unnamed volumes and of relative mounts have dots.
-    private bool HasOwnVolumes(string earlier, IEnumerable<VolumeItem> volumes) =>
-        volumes
+    // One is enough, because the earlier stack may also have volumes that its file has dropped.
+    private bool HasOwnVolumes(string earlier, IEnumerable<VolumeItem> volumes)
+    {
+        // The names of unnamed volumes and of relative mounts have dots.
+        var keys = volumes
             .Where(volume => BelongsTo(volume, earlier))
             .Select(volume => volume.Name[(earlier.Length + 1)..])
             .Where(key => !key.Contains('.', StringComparison.Ordinal))
-            .All(project.Volumes.Contains);
+            .ToList();
+        return keys.Count == 0 || keys.Exists(project.Volumes.Contains);
+    }
 }
