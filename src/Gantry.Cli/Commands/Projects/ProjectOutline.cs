@@ -17,7 +17,7 @@ internal sealed record ProjectOutline(string File, string? Name, IReadOnlySet<st
     /// <summary>The keys of the secrets that are named after the stack.</summary>
     public IReadOnlyList<string> Secrets { get; init; } = [];
 
-    /// <summary>The keys of the volumes that are named after the stack. Empty if the files are not valid.</summary>
+    /// <summary>The keys of the volumes that are named after the stack, and the names of the others. Empty if the files are not valid.</summary>
     public IReadOnlyList<string> Volumes { get; init; } = [];
 
     /// <summary>Finds the project of the options, or else that of the working directory.</summary>
@@ -92,8 +92,11 @@ internal sealed record ProjectOutline(string File, string? Name, IReadOnlySet<st
     private static List<string> ListVolumeKeys(StackSpec stack)
     {
         var prefix = $"{stack.Name}_";
-        var own = stack.Volumes.Where(volume => volume.Name.StartsWith(prefix, StringComparison.Ordinal));
-        return [.. own.Select(volume => volume.Name[prefix.Length..])];
+        var names = stack.Volumes.Select(volume => volume.Name);
+        return
+        [
+            .. names.Select(name => name.StartsWith(prefix, StringComparison.Ordinal) ? name[prefix.Length..] : name),
+        ];
     }
 
     private static bool IsRegularFile(string path) =>

@@ -70,7 +70,7 @@ internal sealed class RenamedProjectCheck(CommandContext context, ProjectOutline
             .Select(deployment => deployment.Stack)
             .FirstOrDefault(name =>
                 moved.Contains(name)
-                    ? HasOwnVolumes(name, volumes.Where(volume => volume.Kept || volume.UsedBy.Count > 0))
+                    ? HasVolumesOfMoved(name, volumes)
                     : kept.Exists(volume => BelongsTo(volume, name)) && HasOwnVolumes(name, kept)
             );
     }
@@ -81,6 +81,10 @@ internal sealed class RenamedProjectCheck(CommandContext context, ProjectOutline
 
     private static bool BelongsTo(VolumeItem volume, string earlier) =>
         volume.Name.StartsWith($"{earlier}_", StringComparison.Ordinal);
+
+    private bool HasVolumesOfMoved(string earlier, IReadOnlyList<VolumeItem> volumes) =>
+        volumes.Any(volume => volume.Stack == earlier && project.Volumes.Contains(volume.Name))
+        || HasOwnVolumes(earlier, volumes.Where(volume => volume.Kept || volume.UsedBy.Count > 0));
 
     // One is enough, because the earlier stack may also have volumes that its file has dropped.
     private bool HasOwnVolumes(string earlier, IEnumerable<VolumeItem> volumes)

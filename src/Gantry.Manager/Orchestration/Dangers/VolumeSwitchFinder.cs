@@ -143,7 +143,7 @@ internal static class VolumeSwitchFinder
             return false;
 
         // Only the resolver of relative mounts knows whether the request replaces their files.
-        var isRelative = mount.IsProjectVolume() || replacement?.Tree is not null;
+        var isRelative = replacement is not null && (mount.IsProjectVolume() || replacement.Tree is not null);
         var isNoDatabase = DatabaseImage.Find(service.Container, mount.Target) is null;
         return isRelative || (isNoDatabase && (replacement is null || after.Mounts(mount.Source!)));
     }
