@@ -50,6 +50,7 @@ internal static class DatabaseUpgradeSpeed
             var compose = BusyPostgres.Compose(image, Policy);
             var gaps = await database.MeasureGapsAsync(() => cluster.Server.DeployAndWaitAsync("pg", compose, ct), ct);
             downtimes.Add(gaps.Where(gap => gap >= MinOutageSeconds).Sum());
+            // Shows which part is the restart, and which the backup.
             Console.WriteLine(
                 string.Join(" + ", gaps.Where(gap => gap >= MinOutageSeconds).Select(gap => $"{gap:0.00}"))
             );
