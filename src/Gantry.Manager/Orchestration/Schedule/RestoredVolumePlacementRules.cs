@@ -15,9 +15,11 @@ internal static class RestoredVolumePlacementRules
     {
         if (request.IsTiedToData || service.FileSpec.Mode.IsGlobal)
             return request;
+        if (state.GetTasks(service.Id).Any(task => task.Observed.StartedAt is not null))
+            return request;
 
         var restored = FindRestored(state, service);
-        if (restored.Count == 0 || state.GetTasks(service.Id).Any(task => task.Observed.StartedAt is not null))
+        if (restored.Count == 0)
             return request;
 
         if (request.Slots is not [var only])
