@@ -277,7 +277,7 @@ internal sealed partial class NodeTaskReconciler(
 
     private async Task StopStaleUsersAsync(IReadOnlyList<StaleVolume> stale, CancellationToken ct)
     {
-        foreach (var (task, volume) in await StaleVolumeUsers.FindAsync(context.Engine, context.Volumes, stale, ct))
+        foreach (var (task, volume) in await StaleVolumeUsers.FindAsync(context.Volumes, stale, ct))
         {
             if (Find(task) is not { Wanted.Desired: <= DesiredTaskState.Running } runner)
                 continue;

@@ -360,7 +360,8 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId, Co
     private static bool IsStaleCopy(VolumeDetails volume) =>
         VolumeFolder.Find(volume)?.ReadMarker() is { State: VolumeCopyState.Stale };
 
-    private Task<IReadOnlyList<ContainerSummary>> ListUsersAsync(string volume, CancellationToken ct) =>
+    /// <summary>Returns the containers that mount a volume, also those that have stopped.</summary>
+    public Task<IReadOnlyList<ContainerSummary>> ListUsersAsync(string volume, CancellationToken ct) =>
         engine.Containers.ListAsync(EngineObjectFilter.None.With("volume", volume), all: true, ct);
 
     private bool IsEndedTask(ContainerSummary container) =>

@@ -12,7 +12,6 @@ internal static class StaleVolumeUsers
     /// <returns>The name of a stale volume for each task that mounts one.</returns>
     /// <exception cref="EngineException">The engine does not answer.</exception>
     public static async Task<Dictionary<TaskId, string>> FindAsync(
-        IEngine engine,
         NodeVolumeProvisioner volumes,
         IReadOnlyList<StaleVolume> stale,
         CancellationToken ct
@@ -26,8 +25,7 @@ internal static class StaleVolumeUsers
             if (VolumeFolder.Find(volume)?.ReadMarker()?.Generation > generation)
                 continue;
 
-            var filter = EngineObjectFilter.None.With("volume", name);
-            foreach (var container in await engine.Containers.ListAsync(filter, all: true, ct))
+            foreach (var container in await volumes.ListUsersAsync(name, ct))
             {
                 if (GantryObjectLabels.FindTaskId(container.Labels) is { } task)
                     users[task] = name;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using Gantry.Model.Threading;
 using Gantry.Wire;
 
 namespace Gantry.Worker.Networking.Mesh;
@@ -9,7 +10,7 @@ namespace Gantry.Worker.Networking.Mesh;
 /// Tells a node that the manager takes for down which of its volumes are stale. That node connects, and reads a JSON list of
 /// <see cref="StaleVolume"/>. The port is open only while there is such a node. See decision 0088.
 /// </summary>
-internal sealed class StaleVolumeServer(TimeProvider time, int port = StaleVolume.Port)
+internal sealed class StaleVolumeServer(TimeProvider time)
 {
     private const int MaxAnswerBytes = 1 << 20;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
@@ -26,39 +27,40 @@ internal sealed class StaleVolumeServer(TimeProvider time, int port = StaleVolum
     public async Task ServeAsync(IPAddress own, IReadOnlyDictionary<IPAddress, IReadOnlyList<StaleVolume>> answers)
     {
         _answers = answers;
-        var isListening = !_serving.IsCompleted && new IPEndPoint(own, port).Equals(_listener?.LocalEndpoint);
+        var isListening =
+            !_serving.IsCompleted && new IPEndPoint(own, StaleVolume.Port).Equals(_listener?.LocalEndpoint);
         if (isListening && answers.Count > 0)
             return;
 
         _listener?.Dispose();
         await _serving;
-        _listener = answers.Count > 0 ? new TcpListener(own, port) : null;
+        _listener = answers.Count > 0 ? new TcpListener(own, StaleVolume.Port) : null;
         _serving = _listener is null ? Task.CompletedTask : AcceptAsync(_listener);
     }
 
     /// <returns>An empty list if the node knows of none, or does not answer within a second.</returns>
     public async Task<IReadOnlyList<StaleVolume>> AskAsync(IPAddress peer, CancellationToken ct)
     {
-        using var timeout = new CancellationTokenSource(Timeout, time);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, ct);
         try
         {
-            using var client = new TcpClient(peer.AddressFamily);
-            await client.ConnectAsync(peer, port, linked.Token);
-            var answer = new byte[MaxAnswerBytes];
-            var length = await client
-                .GetStream()
-                .ReadAtLeastAsync(answer, answer.Length, throwOnEndOfStream: false, linked.Token);
-            return JsonWithoutDefaults.Read<IReadOnlyList<StaleVolume>>(answer.AsSpan(0, length));
+            return await TimeoutRunner.RunAsync(Timeout, time, token => ReadAnswerAsync(peer, token), ct);
         }
-        catch (Exception ex) when (ex is JsonException || (IsConnectionFailure(ex) && !ct.IsCancellationRequested))
+        catch (Exception ex) when (ex is JsonException || IsConnectionFailure(ex))
         {
             return [];
         }
     }
 
-    private static bool IsConnectionFailure(Exception ex) =>
-        ex is SocketException or IOException or OperationCanceledException;
+    private static bool IsConnectionFailure(Exception ex) => ex is SocketException or IOException or TimeoutException;
+
+    private static async Task<IReadOnlyList<StaleVolume>> ReadAnswerAsync(IPAddress peer, CancellationToken ct)
+    {
+        using var client = new TcpClient(peer.AddressFamily);
+        await client.ConnectAsync(peer, StaleVolume.Port, ct);
+        var answer = new byte[MaxAnswerBytes];
+        var length = await client.GetStream().ReadAtLeastAsync(answer, answer.Length, throwOnEndOfStream: false, ct);
+        return JsonWithoutDefaults.Read<IReadOnlyList<StaleVolume>>(answer.AsSpan(0, length));
+    }
 
     private async Task AcceptAsync(TcpListener listener)
     {
@@ -79,11 +81,15 @@ internal sealed class StaleVolumeServer(TimeProvider time, int port = StaleVolum
 
     private async Task AnswerAsync(Socket client)
     {
-        using var timeout = new CancellationTokenSource(Timeout, time);
         try
         {
             if (client.RemoteEndPoint is IPEndPoint peer && _answers.TryGetValue(peer.Address, out var volumes))
-                await client.SendAsync(JsonWithoutDefaults.WriteBytes(volumes), timeout.Token);
+                await TimeoutRunner.RunAsync(
+                    Timeout,
+                    time,
+                    token => client.SendAsync(JsonWithoutDefaults.WriteBytes(volumes), token).AsTask(),
+                    CancellationToken.None
+                );
         }
         catch (Exception ex) when (IsConnectionFailure(ex))
         {
