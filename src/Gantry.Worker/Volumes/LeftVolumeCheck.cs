@@ -82,12 +82,6 @@ internal sealed class LeftVolumeCheck(IEngine engine, NodeVolumeProvisioner volu
         );
 
     // A volume that was given up long ago has nothing to do with a new one at an unrelated path.
-    private async Task<bool> WasInUseAsync(VolumeDetails left, string added, CancellationToken ct)
-    {
-        if (HostPaths.Overlap(GetPath(left), added))
-            return true;
-        return (
-                await engine.Containers.ListAsync(EngineObjectFilter.None.With("volume", left.Name), all: true, ct)
-            ).Count > 0;
-    }
+    private async Task<bool> WasInUseAsync(VolumeDetails left, string added, CancellationToken ct) =>
+        HostPaths.Overlap(GetPath(left), added) || (await volumes.ListUsersAsync(left.Name, ct)).Count > 0;
 }

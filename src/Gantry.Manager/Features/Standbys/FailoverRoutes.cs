@@ -130,6 +130,12 @@ internal sealed class FailoverRoutes(
         );
     }
 
+    private static bool IsOtherLineage(Snapshot state, Volume volume, NodeId node) =>
+        DataInventory
+            .Read(state)
+            .ListOnNodes(volume.Name)
+            .Any(copy => copy is { Kind: DataCopyKind.Standby, IsOtherLineage: true } && copy.Node!.Id == node);
+
     private static RestorePlan EnqueueInstall(
         ChangeContext change,
         List<Volume> volumes,
@@ -139,7 +145,7 @@ internal sealed class FailoverRoutes(
     {
         var node = change.Tx.State.GetNodeName(standby.Node);
         var warnings = volumes
-            .FindAll(volume => change.Tx.State.IsOtherLineage(volume, standby))
+            .FindAll(volume => IsOtherLineage(change.Tx.State, volume, standby.Node))
             .ConvertAll(volume =>
                 $"The standby copy of {volume.Name} is of another lineage: it is from before the volume was restored, reset or created again."
             );

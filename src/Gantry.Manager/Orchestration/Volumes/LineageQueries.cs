@@ -16,10 +16,6 @@ internal static class LineageQueries
 
     extension(Snapshot state)
     {
-        /// <summary>Whether a node's standby copy is known to be of other data than the volume has now.</summary>
-        public bool IsOtherLineage(Volume volume, VolumeStandby standby) =>
-            volume.HasOtherLineage(state.Find(standby.Node)?.FindMarker(VolumeStandby.GetName(volume.Name))?.Lineage);
-
         /// <summary>Whether a snapshot is known to be of other data than its volume has now. A dump stands for all volumes of its task.</summary>
         public bool IsOtherLineage(VolumeBackup backup, BackupSnapshot snapshot) =>
             backup.Lineages?.Any(saved =>
