@@ -29,6 +29,8 @@ public sealed class RenamedProjectTests
 
     [Theory]
     [InlineData("up", Shop, true)]
+    [InlineData("plan", Shop, true)]
+    [InlineData("plan webshop", Shop, false)]
     [InlineData("up -p webshop", Shop, false)]
     [InlineData("up", $"name: staging\n{Shop}", false)]
     [InlineData("up", "services: {db: {image: 'sim:runs', volumes: ['rows:/data']}}\nvolumes: {rows: {}}", false)]

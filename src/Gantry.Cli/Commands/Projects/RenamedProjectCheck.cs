@@ -1,3 +1,4 @@
+using Gantry.Cli.Commands.Stacks;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
@@ -11,12 +12,18 @@ namespace Gantry.Cli.Commands.Projects;
 /// </summary>
 internal sealed class RenamedProjectCheck(CommandContext context, ProjectOutline project, string stack)
 {
-    /// <summary>Without a terminal, or with <c>--yes</c>, it only warns.</summary>
-    /// <param name="target">Its name must not come from an option or an argument.</param>
+    /// <summary>For a plan, without a terminal, or with <c>--yes</c>, it only warns.</summary>
     /// <exception cref="CliException">The user has declined.</exception>
-    public static async Task RunAsync(CommandContext context, ProjectTarget target, CancellationToken ct)
+    public static async Task RunAsync(
+        CommandContext context,
+        DeployRequestBuilder request,
+        bool isPlan,
+        CancellationToken ct
+    )
     {
-        if (target is not { Remembered: null, Project: { } project } || !IsNamedAfterFolder(project, target.Stack))
+        if (request is not { HasExplicitName: false, Target: { Remembered: null, Project: { } project } target })
+            return;
+        if (!IsNamedAfterFolder(project, target.Stack))
             return;
         if (await new RenamedProjectCheck(context, project, target.Stack).FindEarlierStackAsync(ct) is not { } earlier)
             return;
@@ -24,7 +31,7 @@ internal sealed class RenamedProjectCheck(CommandContext context, ProjectOutline
         var message =
             $"This project looks like stack {earlier}, but its folder now names it {target.Stack}. A new stack starts without the data of {earlier}. "
             + $"To keep that name and its data, put `name: {earlier}` at the top of the compose file. To take over one volume, run 'gantry stack rm {earlier}' if that stack still exists, and give the volume `name: {earlier}_VOLUME`.";
-        if (!context.IsInteractive || context.Get(context.Common.Yes))
+        if (isPlan || !context.IsInteractive || context.Get(context.Common.Yes))
         {
             context.Printer.WriteWarning(message);
             return;

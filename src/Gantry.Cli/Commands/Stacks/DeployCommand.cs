@@ -163,8 +163,7 @@ internal static class DeployCommand
     )
     {
         new ChangeSubmitter(context).CheckOptions();
-        if (requestBuilder is { HasExplicitName: false, Target: { } target })
-            await RenamedProjectCheck.RunAsync(context, target, ct);
+        await RenamedProjectCheck.RunAsync(context, requestBuilder, isPlan: false, ct);
         var (stack, request) = await requestBuilder.GatherAsync(isDryRun: false, ct);
         var submitter = new ChangeSubmitter(context)
         {

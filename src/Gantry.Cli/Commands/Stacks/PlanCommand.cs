@@ -98,6 +98,7 @@ internal static class PlanCommand
         CancellationToken ct
     )
     {
+        await RenamedProjectCheck.RunAsync(context, requestBuilder, isPlan: true, ct);
         var response = await GetPlanAsync(context, requestBuilder, ct);
         StackChangePlanFormatter.PrintAs(context, requestBuilder.WithUnsentImages(response));
         return detailedExitCode && !response.Plan.IsEmpty ? ExitCode.PlanHasChanges : ExitCode.Ok;
