@@ -1,4 +1,5 @@
 using Gantry.Manager.Changes;
+using Gantry.Manager.Orchestration.Reconcile.Rollouts;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Tables;
@@ -53,7 +54,8 @@ internal sealed class RollBackServiceOperation(ControlOperationExecutor executor
                     $"The earlier version of {service.FullName} needs {holder.Claim}, which {(caller.CanSee(holder.Key.Name) ? $"stack '{holder.Key.Name}'" : "another stack")} now uses. Remove it there first."
                 );
 
-            context.Tx.RollBack(
+            UpgradeRecovery.RollBack(
+                context.Tx,
                 service,
                 earlier,
                 $"{context.Actor} requested the rollback.",

@@ -80,10 +80,7 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
         {
             // The restored placement rules might find them a node.
             StopAll(context, service, t => t.NodeId is null);
-            var upgrade = UpgradeRecovery.FindUpgrade(context.Tx.State, service, earlier);
-            var restored = context.Tx.RollBack(service, earlier, failure.Reason, context.Now);
-            if (upgrade is not null)
-                context.Tx.Put(restored with { Rollback = restored.Rollback! with { Upgrade = upgrade } });
+            var restored = UpgradeRecovery.RollBack(context.Tx, service, earlier, failure.Reason, context.Now);
             context.RecordEvent(
                 failure.Task,
                 EventType.ServiceRolledBack,

@@ -7,19 +7,36 @@ using Gantry.Model.Tasks;
 namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
 
 /// <summary>
-/// Ends an automatic rollback whose image fails on data that a newer image has written. The service returns to the newer image
-/// if that ran, and otherwise halts. Both name the backup to go back to; only a user restores it. See decision 0087.
+/// Ends a rollback whose image fails on data that a newer image has written. An automatic one returns to the newer image if
+/// that ran; all others halt. Both name the backup to go back to; only a user restores it. See decision 0087.
 /// </summary>
 internal static class UpgradeRecovery
 {
-    /// <returns>Null unless a rollback to this revision would give data of the service's image to another one.</returns>
-    public static UndoneUpgrade? FindUpgrade(Snapshot state, Service service, ServiceRevision earlier)
+    /// <summary>Restores an earlier revision, and watches whether its image can read the data.</summary>
+    public static Service RollBack(
+        Transaction tx,
+        Service service,
+        ServiceRevision earlier,
+        string reason,
+        DateTimeOffset now,
+        bool isRequested = false
+    )
+    {
+        var upgrade = FindUpgrade(tx.State, service, earlier.Container);
+        var restored = tx.RollBack(service, earlier, reason, now, isRequested);
+        restored = restored with { Rollback = restored.Rollback! with { Upgrade = upgrade } };
+        tx.Put(restored);
+        return restored;
+    }
+
+    /// <returns>Null unless a rollback to this spec would give data of the service's image to another one.</returns>
+    public static UndoneUpgrade? FindUpgrade(Snapshot state, Service service, ContainerSpec earlier)
     {
         var started = state
             .GetTasks(service.Id)
             .Where(task => task.Revision == service.Revision && task.Observed.StartedAt is not null)
             .ToList();
-        if (started.Count == 0 || WritableStorage.FindUpgraded(earlier.Container, service) is null)
+        if (started.Count == 0 || WritableStorage.FindUpgraded(earlier, service) is null)
             return null;
         return new UndoneUpgrade(
             service.Revision,
@@ -63,7 +80,7 @@ internal static class UpgradeRecovery
         var hasUntouched = state
             .GetTasks(service.Id)
             .Any(task => task.IsInService && task.CreatedAt < rollback.At && task.Revision == service.Revision);
-        if (upgrade.HasRun && !hasUntouched)
+        if (upgrade.HasRun && !hasUntouched && !rollback.IsRequested)
             Return(
                 context,
                 service,

@@ -1,4 +1,5 @@
 using Gantry.Manager.Orchestration.Reconcile.Releases;
+using Gantry.Manager.Orchestration.Reconcile.Rollouts;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
@@ -174,6 +175,7 @@ internal static class StackReconciler
                 IsRequested = true,
                 IsOfStack = true,
                 AwaitsJobs = revision.RunsJobs,
+                Upgrade = UpgradeRecovery.FindUpgrade(context.Tx.State, before, spec.Container),
             };
             context.Tx.Put(
                 service with
