@@ -1,4 +1,5 @@
 using Gantry.Manager.Orchestration.Reconcile;
+using Gantry.Manager.Orchestration.Reconcile.Stacks;
 using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
@@ -100,6 +101,7 @@ internal static class StackStateDiffBuilder
                 [
                     .. GetReasons(one, other),
                     .. DescribeHandovers(before, one, after),
+                    .. DescribeBackup(before, one, after),
                     .. DescribeInterruption(one, other),
                 ],
                 tasks
@@ -110,6 +112,16 @@ internal static class StackStateDiffBuilder
     // Otherwise the old task stops only once the new one is prepared, and slot by slot.
     private static IEnumerable<string> DescribeHandovers(Snapshot before, Service old, Snapshot after) =>
         ExclusiveResourceHandover.DescribeHandovers(before, old, after).Select(move => $"old tasks stop first: {move}");
+
+    private static IEnumerable<string> DescribeBackup(Snapshot before, Service old, Snapshot after)
+    {
+        var revision = after.FindNewestRevision(old.Stack);
+        if (revision is null || revision.Number == before.FindStack(old.Stack)?.Revision)
+            return [];
+
+        var waiting = revision with { Services = [.. revision.Services.Where(spec => spec.Name == old.Name)] };
+        return UpgradeBackupGate.FindUpgrades(before, waiting).Any() ? ["its data is backed up first"] : [];
+    }
 
     private static IEnumerable<string> DescribeInterruption(Service old, Service next) =>
         old.Revision != next.Revision

@@ -25,16 +25,8 @@ internal static class UpgradeBackupGate
         return awaited is { EndedAt: null } or { Problem: not null };
     }
 
-    private static bool TryBegin(ReconcileContext context, Stack stack, StackRevision revision)
-    {
-        List<string> services = [.. FindUpgrades(context.Tx.State, revision).Select(upgrade => upgrade.Service.Name)];
-        if (services.Count == 0)
-            return false;
-        context.Tx.Put(stack with { UpgradeBackup = new UpgradeBackup(revision.Number, services) });
-        return true;
-    }
-
-    private static IEnumerable<DatabaseUpgrade> FindUpgrades(Snapshot state, StackRevision revision)
+    /// <summary>Returns the upgrades for whose backups a revision waits.</summary>
+    public static IEnumerable<DatabaseUpgrade> FindUpgrades(Snapshot state, StackRevision revision)
     {
         if (revision.RollbackTo is not null)
             yield break;
@@ -46,6 +38,15 @@ internal static class UpgradeBackupGate
             if (!isAccepted && !revision.LeavesAlone(upgrade.Service))
                 yield return upgrade;
         }
+    }
+
+    private static bool TryBegin(ReconcileContext context, Stack stack, StackRevision revision)
+    {
+        List<string> services = [.. FindUpgrades(context.Tx.State, revision).Select(upgrade => upgrade.Service.Name)];
+        if (services.Count == 0)
+            return false;
+        context.Tx.Put(stack with { UpgradeBackup = new UpgradeBackup(revision.Number, services) });
+        return true;
     }
 
     // The stack is left as after a rollback, so that deploying the same files is another attempt.
