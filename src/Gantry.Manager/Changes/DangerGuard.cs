@@ -69,11 +69,9 @@ internal sealed class DangerGuard(RequestContext call, IReadOnlyList<VolumeDiskU
                 stack
             );
 
-        // The deploy has already warned of each volume and each node that it leaves.
-        var folders = leaving.Where(suspect =>
-            StorageChange.IsFolder(suspect.Subject) && suspect.Change!.To != suspect.Subject
-        );
-        var warnings = folders.ExceptBy(dangers.Select(danger => danger.Subject), suspect => suspect.Subject);
+        var warnings = leaving
+            .Where(suspect => !HasOwnWarning(suspect))
+            .ExceptBy(dangers.Select(danger => danger.Subject), suspect => suspect.Subject);
         return outcome.WithWarnings([
             new(WarningGroup.Dangers, [.. dangers.Select(Describe), .. warnings.Select(suspect => suspect.Message)]),
         ]) with
@@ -81,6 +79,11 @@ internal sealed class DangerGuard(RequestContext call, IReadOnlyList<VolumeDiskU
             Dangers = open,
         };
     }
+
+    // A deploy warns of each volume and each node that a deployed service leaves.
+    private static bool HasOwnWarning(SuspectedDanger suspect) =>
+        !suspect.Change!.FollowsRemoval
+        && (!StorageChange.IsFolder(suspect.Subject) || suspect.Change.To == suspect.Subject);
 
     // The release meets some dangers only later.
     private void StoreAccepted(Transaction tx, string name)

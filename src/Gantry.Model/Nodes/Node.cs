@@ -181,6 +181,10 @@ public sealed record Node(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public IReadOnlyList<RetainedHostFolder>? RetainedFolders { get; init; }
 
+    /// <summary>The removed services that have left data here, oldest first.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<RemovedService>? RemovedServices { get; init; }
+
     /// <summary>It is suspected, and not marked as down, because most nodes are silent at the same time.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsHeldBack { get; init; }

@@ -55,4 +55,10 @@ public sealed record VolumeSpec(string Name, bool External = false)
         get;
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>Returns the host folder for which it is only another name; null if it has files of its own.</summary>
+    public string? GetBoundFolder() =>
+        Options.GetValueOrDefault("o")?.Split(',').Contains("bind") is true
+            ? Options.GetValueOrDefault("device")
+            : null;
 }

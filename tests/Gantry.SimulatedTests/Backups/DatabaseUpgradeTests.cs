@@ -98,6 +98,52 @@ public sealed partial class DatabaseUpgradeTests
         Assert.Equal("7", Assert.Single(cluster.RunningContainers("shop_web")).GetVariable("VERSION"));
     }
 
+    [Theory]
+    [InlineData("stack rollback shop --yes")]
+    [InlineData("service rollback shop_db")]
+    public async Task A_requested_rollback_whose_image_cannot_read_the_data_fails_with_the_way_back(string command)
+    {
+        await using var cluster = await StartAsync(Policy);
+        await cluster.DeployAsync("shop", Compose(8, Policy));
+
+        var failed = await cluster.RunAsync(command, ExitCode.DeploymentFailed);
+
+        var explained = await cluster.TryRunAsync("explain shop_db");
+        Assert.Contains("gantry backup restore", explained.Out, StringComparison.Ordinal);
+        await FollowAsync(cluster, failed.Error[failed.Error.LastIndexOf("error:", StringComparison.Ordinal)..]);
+        var deployed = await cluster.DeployAsync("shop", Compose(7, Policy));
+        Assert.Equal("format 7", ReadData(cluster));
+        Assert.DoesNotContain("gantry backup restore", deployed.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_plan_names_the_backup_that_comes_first()
+    {
+        await using var cluster = await StartAsync(Policy);
+
+        var plan = await cluster.DeployAsync("shop", Compose(8, Policy), "--dry-run");
+
+        Assert.Contains("backed up first", plan.Out, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(7, "stack rm shop --yes", false)]
+    [InlineData(8, "stack rm shop --yes", true)]
+    [InlineData(8, "stack rm shop --volumes --yes", false)]
+    public async Task Another_image_for_the_data_of_a_removed_stack_gets_a_warning(
+        int version,
+        string removal,
+        bool warns
+    )
+    {
+        await using var cluster = await StartAsync("");
+        await cluster.RunAsync(removal);
+
+        var plan = await cluster.DeployAsync("shop", Compose(version, ""), "--dry-run");
+
+        Assert.Equal(warns, (plan.Out + plan.Error).Contains("there is no way back", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task An_image_with_a_wrong_health_check_runs_again_if_the_old_one_cannot_read_its_data()
     {
@@ -116,8 +162,9 @@ public sealed partial class DatabaseUpgradeTests
             StringComparison.Ordinal
         );
         await FollowAsync(cluster, failed.Error);
-        await cluster.DeployAsync("shop", Compose(7, Policy));
+        var deployed = await cluster.DeployAsync("shop", Compose(7, Policy));
         Assert.Equal("format 7", ReadData(cluster));
+        Assert.DoesNotContain("gantry backup restore", deployed.Error, StringComparison.Ordinal);
     }
 
     [Fact]

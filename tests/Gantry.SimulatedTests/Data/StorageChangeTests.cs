@@ -60,6 +60,83 @@ public sealed partial class StorageChangeTests
         await cluster.DeployAsync("shop", Compose(after), "--allow-empty-volumes");
     }
 
+    [Theory]
+    [InlineData($"/srv/a:{Database}", $"data:{Database}", "/srv/a", Verdict.Refused)]
+    [InlineData($"/srv/a:{Database}", $"./pg:{Database}", "/srv/a", Verdict.Refused)]
+    [InlineData($"data:{Database}", $"/srv/a:{Database}", "shop_data", Verdict.Refused)]
+    [InlineData($"data:{Database}", $"other:{Database}", "shop_data", Verdict.Refused)]
+    [InlineData($"data:{Database}", "data:/var/lib/postgresql", "shop_data", Verdict.Refused)]
+    [InlineData("data:/uploads", "other:/uploads", "shop_data", Verdict.Warned)]
+    [InlineData("data:/var/cache/app", "other:/var/cache/app", "shop_data", Verdict.Quiet)]
+    [InlineData($"data:{Database}", $"data:{Database}", "shop_data", Verdict.Quiet)]
+    [InlineData($"bound:{Database}", $"/srv/b:{Database}", "/srv/b", Verdict.Quiet)]
+    [InlineData($"/srv/a:{Database}", $"/srv/b:{Database}", "/srv/a /srv/b", Verdict.Quiet)]
+    [Trait(Needs.Name, Needs.Root)]
+    public async Task The_storage_of_a_removed_stack_counts_for_its_next_deploy(
+        string before,
+        string after,
+        string filled,
+        Verdict expected
+    )
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose(before));
+        foreach (var place in filled.Split(' '))
+            Write(cluster["one"], place, before.EndsWith(Database, StringComparison.Ordinal) ? "PG_VERSION" : "photo");
+        await cluster.RunAsync("stack rm shop --yes");
+
+        var result = await cluster.DeployAsync(
+            "shop",
+            Compose(after),
+            exitCode: expected == Verdict.Refused ? ExitCode.Error : ExitCode.Ok
+        );
+
+        Assert.Equal(
+            expected == Verdict.Warned,
+            result.ExitCode == ExitCode.Ok && result.Error.Contains(Warning, StringComparison.Ordinal)
+        );
+        Assert.DoesNotContain("service scale", result.Error, StringComparison.Ordinal);
+        await cluster.DeployAsync("shop", Compose(after), "--allow-empty-volumes");
+    }
+
+    [Fact]
+    public async Task A_stack_that_was_removed_with_its_volumes_starts_with_any_other()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose($"data:{Database}"));
+        Write(cluster["one"], "shop_data", "PG_VERSION");
+        await cluster.RunAsync("stack rm shop --volumes --yes");
+
+        await cluster.DeployAsync("shop", Compose($"other:{Database}"));
+    }
+
+    [Fact]
+    public async Task A_database_leaves_an_unnamed_volume_as_the_refusal_says()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose(Database));
+        var server = Assert.Single(cluster.RunningContainers());
+        server.WriteFile($"{Database}/rows", "x");
+
+        var refused = await cluster.DeployAsync("shop", Compose($"/srv/a:{Database}"), exitCode: ExitCode.Error);
+
+        var volume = server.Details.Mounts.Single().Name;
+        Assert.Contains($"{volume})\"/. /srv/a`", refused.Error, StringComparison.Ordinal);
+        Assert.Contains($"--accept empty-start:{volume}@", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_refusal_offers_the_files_of_the_project_only_if_there_are_some()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose($"/srv/a:{Database}"));
+        Write(cluster["one"], "/srv/a", "rows");
+
+        var refused = await cluster.DeployAsync("shop", Compose($"./pg:{Database}"), exitCode: ExitCode.Error);
+
+        Assert.DoesNotContain("--replace-files", refused.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_database_moves_from_a_host_folder_to_a_volume_as_the_refusal_says()
     {
@@ -212,13 +289,33 @@ public sealed partial class StorageChangeTests
     public async Task Another_device_for_a_volume_that_exists_is_no_change_of_storage()
     {
         await using var cluster = await TestCluster.StartAsync();
-        var compose = Compose($"bound:{Database}");
-        await cluster.DeployAsync("shop", compose);
+        await cluster.DeployAsync("shop", Compose($"bound:{Database}"));
         Write(cluster["one"], "/srv/b", "rows");
 
-        var result = await cluster.DeployAsync("shop", compose.Replace("/srv/b", "/srv/c", StringComparison.Ordinal));
+        var result = await cluster.DeployAsync("shop", Compose($"bound:{Database}", device: "/srv/c"));
 
         Assert.Contains("is used unchanged", result.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData($"bound:{Database}", "stack rm shop --volumes --yes")]
+    [InlineData($"/srv/c:{Database}", "stack ls")]
+    public async Task A_device_that_never_took_effect_does_not_pass_for_the_place_of_the_data(
+        string mount,
+        string command
+    )
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose($"bound:{Database}"));
+        Write(cluster["one"], "/srv/b", "rows");
+        await cluster.DeployAsync("shop", Compose($"bound:{Database}", device: "/srv/c"));
+        await cluster.RunAsync(command);
+
+        var refused = await cluster.DeployAsync("shop", Compose(mount, device: "/srv/c"), exitCode: ExitCode.Error);
+        Write(cluster["one"], "/srv/c", "rows");
+        await cluster.DeployAsync("shop", Compose(mount, device: "/srv/c"));
+
+        Assert.Contains("cp -a /srv/b/. /srv/c", refused.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -274,13 +371,14 @@ public sealed partial class StorageChangeTests
     private static string ComposeOn(string node) =>
         $"services: {{db: {{image: 'sim:runs', volumes: ['/srv/a:{Database}'], deploy: {{placement: {{constraints: [node.name == {node}]}}}}}}}}";
 
-    private static string Compose(string mount) =>
+    private static string Compose(string mount, string device = "/srv/b") =>
         $$"""
             services:
               db: {image: 'sim:runs', volumes: ['{{mount}}']}
             volumes:
               data: {}
-              bound: {driver_opts: {type: none, o: bind, device: /srv/b} }
+              other: {}
+              bound: {driver_opts: {type: none, o: bind, device: {{device}} } }
               renamed: {driver_opts: {type: none, o: bind, device: /srv/b/} }
             """;
 }

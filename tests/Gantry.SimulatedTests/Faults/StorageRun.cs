@@ -97,16 +97,10 @@ internal sealed partial class StorageRun
 
         _cluster.Log("test", LogLevel.Information, $"{step}", null);
         var outcome = Outcome.SameRows;
-        if (step.Action is StorageAction.Switch or StorageAction.Force)
-            outcome = await SwitchAsync(step.Storage, accepts: step.Action == StorageAction.Force);
+        if (step.Action <= StorageAction.Force)
+            outcome = await SwitchAsync(step);
         else
             await ChangeAsync(step.Action);
-        // Nothing remembers the node of a volume that was deleted on request.
-        if (
-            step.Action == StorageAction.RecreateWithoutVolumes
-            && _file is { Storage: Storage.Bound, AdvisedVolume: null }
-        )
-            outcome = Outcome.AnyRows;
         await _cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
 
         Assert.False(_database.HadSecondWriter, "Writers: two servers have run on the same files");
@@ -145,12 +139,17 @@ internal sealed partial class StorageRun
             StorageAction.RestoreAndFailOver => RestoreAndFailOverAsync(),
             StorageAction.Recreate => RecreateAsync(removesVolumes: false),
             StorageAction.RecreateWithoutVolumes => RecreateAsync(removesVolumes: true),
-            StorageAction.Switch or StorageAction.Force or _ => throw new ArgumentOutOfRangeException(nameof(action)),
+            StorageAction.Switch or StorageAction.RemoveAndSwitch or StorageAction.Force or _ =>
+                throw new ArgumentOutOfRangeException(nameof(action)),
         };
 
-    private async Task<Outcome> SwitchAsync(Storage storage, bool accepts)
+    private async Task<Outcome> SwitchAsync(StorageStep step)
     {
-        var next = _file with { Storage = storage, AdvisedVolume = null };
+        var source = SimulatedDatabase.GetFolder(Server);
+        if (step.Action == StorageAction.RemoveAndSwitch)
+            await RunAsync("stack rm shop --yes");
+
+        var next = _file with { Storage = step.Storage, AdvisedVolume = null };
         if (next.HasSameFiles(_file))
         {
             await DeployAsync(next);
@@ -160,29 +159,31 @@ internal sealed partial class StorageRun
         if (await TryDeployAsync(next) is not { } refusal)
             return Outcome.OtherRows;
 
-        if (accepts && AcceptRegex().Matches(refusal) is { Count: > 0 } options)
+        if (step.Action == StorageAction.Force && AcceptRegex().Matches(refusal) is { Count: > 0 } options)
         {
             await DeployAsync(next, string.Join(' ', options.Select(option => option.Value).Distinct()));
             return Outcome.AnyRows;
         }
 
-        await DeployAsync(await FollowAsync(refusal, next));
+        await DeployAsync(await FollowAsync(refusal, source, next));
         return Outcome.SameRows;
     }
 
+    /// <param name="source">The folder with the present files.</param>
     /// <returns>The file to deploy afterwards.</returns>
-    private async Task<StorageFile> FollowAsync(string refusal, StorageFile next)
+    private async Task<StorageFile> FollowAsync(string refusal, string source, StorageFile next)
     {
         if (NameRegex().Match(refusal) is { Success: true } name)
             return next with { AdvisedVolume = name.Groups[1].Value };
         if (CopyRegex().Match(refusal) is not { Success: true } copy)
             return _file;
 
-        var source = SimulatedDatabase.GetFolder(Server);
-        await RunAsync(
-            FindCommands(refusal).Single(command => command.StartsWith("service", StringComparison.Ordinal))
-        );
-
+        foreach (
+            var command in FindCommands(refusal)
+                .Where(command => command.StartsWith("service", StringComparison.Ordinal))
+        )
+            await RunAsync(command);
+        Assert.True(_database.Servers is [], "Writers: the advice copies the files of a server that runs");
         var node = _cluster[copy.Groups["node"].Value];
         var target = copy.Groups["target"].Value;
         if (!target.StartsWith('/'))

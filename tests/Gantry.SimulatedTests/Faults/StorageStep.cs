@@ -38,6 +38,9 @@ internal enum StorageAction
     /// <summary>Mounts other storage, and follows the advice of a refusal.</summary>
     Switch,
 
+    /// <summary>Like <see cref="Switch"/>, after the stack was removed.</summary>
+    RemoveAndSwitch,
+
     /// <summary>Mounts other storage, and accepts each danger.</summary>
     Force,
 

@@ -54,6 +54,16 @@ internal sealed record MountResolution(
             select (spec.Name, mount),
         ];
 
+    /// <summary>Returns those of the stack after the deploy. The services that it leaves out count too, because they share volumes.</summary>
+    public List<Mount> ListRelativeMounts() =>
+        [
+            .. Stack
+                .Services.SelectMany(service => service.Container.Mounts)
+                .Concat(Stack.WholeFileMounts ?? [])
+                .Concat(Kept.Select(use => use.Mount))
+                .Where(mount => mount.ProjectPath is not null),
+        ];
+
     public void Warn(string kind, string message) => Warnings.Add(new(kind, [message]));
 
     public void Note(string kind, string message) => Notes.Add(new(kind, [message]));

@@ -177,15 +177,10 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
     private bool MustKeep(ProjectMountGroup group, ProjectVolumeName volume, string root) =>
         root == FindWritableRoot(group) || MayHaveData(volume, root);
 
-    /// <summary>Also counts the services that the deploy leaves out, so that it chooses the volume that they share.</summary>
     /// <returns>The outermost mounted path around the group; null if nothing in it is writable.</returns>
     private string? FindWritableRoot(ProjectMountGroup group)
     {
-        var mounts = group
-            .Uses.Select(use => use.Mount)
-            .Concat(Stack.WholeFileMounts ?? [])
-            .Concat(resolution.Kept.Select(use => use.Mount))
-            .ToList();
+        var mounts = resolution.ListRelativeMounts();
         var root = ProjectPath
             .GetSelfAndParents(group.Root)
             .Last(path => mounts.Exists(mount => mount.ProjectPath == path));
@@ -306,6 +301,8 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
         {
             if (mount.ProjectPath is not { } path || IsReplaced(path))
                 continue;
+            var hasFiles = resolution.FindSource(path)?.Tree is not null;
+            var option = hasFiles ? $" To use the project's files, deploy with --replace-files {path}." : "";
             var deployed = State.FindService(Stack.Name, service)?.Container.Mounts ?? [];
             var folders = deployed.Where(old =>
                 old is { Type: MountType.Bind, ReadOnly: false } && old.Target == mount.Target
@@ -314,7 +311,7 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
                 yield return new SuspectedDanger(
                     Danger.EmptyStart,
                     old.Source!,
-                    $"{Stack.Name}_{service} would start without its data at {mount.Target}, which is in {old.Source} of its node. To keep the data, mount that path. To use the project's files, deploy with --replace-files {path}."
+                    $"{Stack.Name}_{service} would start without its data at {mount.Target}, which is in {old.Source} of its node. To keep the data, mount that path.{option}"
                 );
         }
     }
@@ -327,7 +324,7 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
         {
             foreach (var mount in spec.Container.Mounts.Where(IsNewAndEmpty))
             {
-                if (StorageChangeFinder.FindLeftVolume(before, spec, mount.Target) is { } danger)
+                if (StorageChangeFinder.FindLeftStorage(before, spec, mount) is { } danger)
                     yield return danger;
             }
         }

@@ -15,15 +15,7 @@ internal sealed class ProjectVolumeLookup(MountResolution resolution)
     private static readonly string[] Levels = [".", "..", "../..", "../../.."];
 
     /// <summary>The relative paths that the stack mounts after the deploy.</summary>
-    private readonly List<string> _mounted =
-    [
-        .. resolution
-            .Stack.Services.SelectMany(service => service.Container.Mounts)
-            .Concat(resolution.Stack.WholeFileMounts ?? [])
-            .Concat(resolution.Kept.Select(use => use.Mount))
-            .Select(mount => mount.ProjectPath)
-            .OfType<string>(),
-    ];
+    private readonly List<string> _mounted = resolution.ListRelativeMounts().ConvertAll(mount => mount.ProjectPath!);
 
     /// <param name="isWritable">Whether a service writes to it after the deploy.</param>
     /// <returns>The volume, or null if there is none; and the path of the project that is its root.</returns>

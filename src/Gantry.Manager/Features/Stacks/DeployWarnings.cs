@@ -78,7 +78,10 @@ internal static class DeployWarnings
     ) =>
         stack
             .Services.ExceptBy(request.KeptServices, service => service.Name)
-            .Select(service => DatabaseUpgrade.Find(state, stack.Name, service)?.Describe())
+            .Select(service =>
+                DatabaseUpgrade.Find(state, stack.Name, service)?.Describe()
+                ?? DatabaseUpgrade.DescribeAfterRemoval(state, stack.Name, service)
+            )
             .OfType<string>();
 
     // A deploy replaces the volume of a relative mount with project files only if it has no data, or on request.

@@ -63,6 +63,9 @@ internal sealed record DeclaredStack(
 
     public Service? Find(string service) => Services.FirstOrDefault(candidate => candidate.Name == service);
 
+    /// <summary>Like <see cref="Find"/>, but also returns a service that was removed, and has left data.</summary>
+    public Service? FindLatest(string service) => Find(service) ?? RemovedServiceRules.Find(State, Name, service);
+
     public bool Mounts(string volume) =>
         Services
             .SelectMany(MountCoverage.GetVolumeMounts)
@@ -85,8 +88,7 @@ internal sealed record DeclaredStack(
         )
             return null;
 
-        var isBound = volume.Options.GetValueOrDefault("o")?.Split(',').Contains("bind") is true;
-        return isBound ? volume.Options.GetValueOrDefault("device") : name;
+        return (State.FindMadeVolume(name) ?? volume).GetBoundFolder() ?? name;
     }
 
     /// <summary>Returns the volumes of a name or a name template that a node has, or had when it was removed.</summary>

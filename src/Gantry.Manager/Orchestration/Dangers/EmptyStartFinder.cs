@@ -54,7 +54,7 @@ internal static class EmptyStartFinder
     {
         foreach (var service in after.Services)
         {
-            var old = before.Find(service.Name);
+            var old = before.FindLatest(service.Name);
             if (old is null)
                 continue;
             foreach (var mount in MountCoverage.GetStorageMounts(service))

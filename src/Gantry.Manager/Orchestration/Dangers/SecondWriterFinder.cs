@@ -168,7 +168,7 @@ internal static class SecondWriterFinder
 
         private string? Device =>
             IsVolume && Stack.GetVolumeSpec(Source) is { IsPersistent: true } volume
-                ? volume.Options.GetValueOrDefault("device")
+                ? Stack.State.FindMadeVolume(Source)?.GetBoundFolder() ?? volume.Options.GetValueOrDefault("device")
                 : null;
 
         private string? Server =>

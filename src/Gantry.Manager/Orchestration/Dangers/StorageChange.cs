@@ -20,6 +20,9 @@ internal sealed record StorageChange(string From, string? To, IReadOnlyList<stri
     /// <summary>The service has used <see cref="To"/> before, so its files may be outdated.</summary>
     public bool IsReturn { get; init; }
 
+    /// <summary>The service that has used <see cref="From"/> was removed.</summary>
+    public bool FollowsRemoval { get; init; }
+
     public IEnumerable<string> Places => To is null ? [From] : [From, To];
 
     public static bool IsFolder(string place) => place.StartsWith('/');

@@ -8,14 +8,16 @@ using Gantry.Model.Volumes;
 namespace Gantry.Manager.Orchestration.Dangers;
 
 /// <summary>
-/// Finds the changes of storage that the names do not judge: from or to a host folder, and to a volume that exists. They are
-/// an <c>empty-start</c> if the nodes find files in the old storage, and none, other or older ones in the new. Pure.
+/// Finds the changes of storage that the names do not judge: from or to a host folder, to a volume that exists, and all
+/// after a removal. They are an <c>empty-start</c> if the nodes find files in the old storage, and none, other or older ones in the
+/// new. Pure.
 /// </summary>
 internal static class StorageChangeFinder
 {
     public static IEnumerable<SuspectedDanger> Find(DeclaredStack before, DeclaredStack after)
     {
-        foreach (var service in before.Services)
+        var removed = after.Services.Select(next => before.FindLatest(next.Name)).OfType<Service>();
+        foreach (var service in before.Services.UnionBy(removed, service => service.Name))
         {
             foreach (var mount in GetDataMounts(service))
             {
@@ -25,7 +27,7 @@ internal static class StorageChangeFinder
                 if (FindChange(before, after, service, mount, next) is { } change)
                     yield return new SuspectedDanger(
                         Danger.EmptyStart,
-                        mount.Source!,
+                        GetSubject(mount, change),
                         Describe(after, service, mount, next, change)
                     )
                     {
@@ -35,30 +37,40 @@ internal static class StorageChangeFinder
         }
     }
 
-    /// <summary>Judges a deploy that gives a service storage without files at this path.</summary>
-    /// <returns>Null if the service has no volume there, or keeps it.</returns>
-    public static SuspectedDanger? FindLeftVolume(DeclaredStack before, ServiceSpec next, string path)
+    /// <summary>Judges a deploy that gives a service a relative mount without files.</summary>
+    /// <returns>Null if the service has no storage at that path, or keeps it.</returns>
+    public static SuspectedDanger? FindLeftStorage(DeclaredStack before, ServiceSpec next, Mount empty)
     {
-        if (before.Find(next.Name) is not { } service)
+        if (before.FindLatest(next.Name) is not { } service)
             return null;
-        var mount = GetDataMounts(service)
-            .FirstOrDefault(old => old.Type == MountType.Volume && old.Target.TrimEnd('/') == path.TrimEnd('/'));
-        if (mount is null || next.Container.MountsVolume(mount.Source!) || before.FindPlace(mount) is not { } from)
+        var mount = GetDataMounts(service).FirstOrDefault(old => old.Target.TrimEnd('/') == empty.Target.TrimEnd('/'));
+        if (mount is null || IsJudgedByResolver(service, mount, empty) || next.Container.MountsVolume(mount.Source!))
+            return null;
+        if (CreateChange(before, service, mount) is not { } change)
             return null;
 
-        return new(Danger.EmptyStart, mount.Source!, DescribeLoss(service.FullName, mount, from))
+        return new(Danger.EmptyStart, GetSubject(mount, change), DescribeLoss(service.FullName, mount, change.From))
         {
-            Change = CreateChange(before, service, mount, from),
+            Change = change,
         };
     }
 
-    // The resolver of relative mounts judges their volumes.
+    // Only the resolver of relative mounts knows whether the request replaces their files.
+    private static bool IsJudgedByResolver(Service service, Mount mount, Mount relative) =>
+        service.IsRemoved ? mount.ProjectPath == relative.ProjectPath : mount.Type == MountType.Bind;
+
+    private static string GetSubject(Mount mount, StorageChange change) =>
+        StorageChange.IsFolder(change.From) ? mount.Source! : change.From;
+
+    // The resolver of relative mounts judges the volumes of those that are deployed.
     private static IEnumerable<Mount> GetDataMounts(Service service)
     {
         var container = service.FileSpec.Container;
         var paths = HostPaths.GetWritable(container).Except(service.FileSpec.Placement.SharedFolders ?? []).ToList();
         var folders = container.Mounts.Where(mount => mount.Type == MountType.Bind && paths.Contains(mount.Source!));
-        var volumes = MountCoverage.GetVolumeMounts(service).Where(mount => !mount.IsProjectVolume());
+        var volumes = MountCoverage
+            .GetVolumeMounts(service)
+            .Where(mount => service.IsRemoved || !mount.IsProjectVolume());
         return folders.Concat(volumes).Where(mount => !mount.ReadOnly && !IsDisposable(container, mount));
     }
 
@@ -75,10 +87,9 @@ internal static class StorageChangeFinder
     {
         // A volume that exists keeps its options, whichever the file has.
         var keepsVolume = mount.Type == MountType.Volume && next.Container.MountsVolume(mount.Source!);
-        if (keepsVolume || before.FindPlace(mount) is not { } from)
+        if (keepsVolume || CreateChange(before, service, mount) is not { From: var from } change)
             return null;
 
-        var change = CreateChange(before, service, mount, from);
         change = change with { NextNodes = FindNextNodes(after.State, next, change.Nodes) };
         if (GetMounts(next).Any(other => IsSamePlace(after.FindPlace(other), from)))
             return LeavesNode(after.State, service, next, from) ? change with { To = from } : null;
@@ -95,17 +106,19 @@ internal static class StorageChangeFinder
         StorageChange change
     )
     {
-        // VolumeSwitchFinder judges a volume that gives way to none, or to a new one.
-        var isFolder = StorageChange.IsFolder(change.From);
+        // VolumeSwitchFinder judges a deployed volume that gives way to none, or to a new one.
+        var needsFiles = service.IsRemoved || StorageChange.IsFolder(change.From);
         var replacements = FindReplacements(next, mount);
         if (replacements.Count == 0)
-            return isFolder && change.IsKnownDatabase ? change : null;
+            return needsFiles && change.IsKnownDatabase && !IsOtherProgram(service, next) ? change : null;
         if (replacements is [{ Type: MountType.Tmpfs }])
             return change.IsKnownDatabase ? change : null;
         if (replacements is not [{ Tree: null } replacement] || after.FindPlace(replacement) is not { } to)
             return null;
+        if (mount.ProjectPath is not null && IsJudgedByResolver(service, mount, replacement))
+            return null;
         if (!StorageChange.IsFolder(to) && after.WouldCreate(to))
-            return isFolder ? change : null;
+            return needsFiles ? change : null;
         return change with
         {
             To = to,
@@ -114,6 +127,10 @@ internal static class StorageChangeFinder
             IsReturn = HasMounted(after.State, service, replacement),
         };
     }
+
+    // After a removal, the name of a service may stand for something else.
+    private static bool IsOtherProgram(Service service, Service next) =>
+        service.IsRemoved && DatabaseImage.GetName(service.Container) != DatabaseImage.GetName(next.Container);
 
     private static (string Path, string? Subpath, string Image, string? DataFolder) GetLayout(
         Service service,
@@ -165,11 +182,20 @@ internal static class StorageChangeFinder
             .GetMounted(state, service)
             .Any(folder => folder.Path == path && HostFolderRules.IsReleased(state, next, folder));
 
-    private static StorageChange CreateChange(DeclaredStack before, Service service, Mount mount, string from) =>
-        new(from, To: null, FindNodes(before.State, service, mount))
+    /// <returns>Null if no node can tell what the mount has.</returns>
+    private static StorageChange? CreateChange(DeclaredStack before, Service service, Mount mount)
+    {
+        if (before.FindPlace(mount) is not { } from)
+            return null;
+        if (!StorageChange.IsFolder(from) && before.FindExisting(from) is [var only])
+            from = only;
+
+        return new(from, To: null, FindNodes(before, service, mount))
         {
             IsKnownDatabase = DatabaseImage.Find(service.Container, mount.Target) is not null,
+            FollowsRemoval = service.IsRemoved,
         };
+    }
 
     private static IEnumerable<Mount> GetMounts(Service service) =>
         service
@@ -188,13 +214,14 @@ internal static class StorageChangeFinder
         one is not null
         && (VolumeNameTemplate.Matches(one.TrimEnd('/'), other.TrimEnd('/')) || VolumeNameTemplate.Matches(other, one));
 
-    private static List<string> FindNodes(Snapshot state, Service service, Mount mount)
+    private static List<string> FindNodes(DeclaredStack before, Service service, Mount mount)
     {
-        var copies = DataInventory
-            .Read(state)
-            .ListCopies(service)
-            .Where(copy => copy.Kind is DataCopyKind.Current or DataCopyKind.HostFolder)
-            .Where(copy => copy.Subject == mount.Source || VolumeNameTemplate.Matches(mount.Source!, copy.Subject));
+        var (state, data) = (before.State, DataInventory.Read(before.State));
+        var copies = before
+            .FindExisting(mount.Source!)
+            .SelectMany(data.ListOnNodes)
+            .Where(copy => copy.Kind == DataCopyKind.Current)
+            .Concat(data.ListHostFolders(service).Where(copy => copy.Subject == mount.Source));
         var running = state.GetTasks(service.Id).Where(task => task is { IsLive: true, NodeId: not null });
         return
         [
@@ -212,9 +239,12 @@ internal static class StorageChangeFinder
         StorageChange change
     )
     {
+        var start = service.IsRemoved
+            ? "To take it along,"
+            : $"To take it along, run 'gantry service scale {service.FullName}=0', then";
         if (change.To == change.From)
             return $"{next.FullName} would start on another node, without its data in folder {change.From} of node {string.Join(", ", change.Nodes)}. "
-                + $"To take it along, run 'gantry service scale {service.FullName}=0', copy that folder to the new node, and deploy again.";
+                + $"{start} copy that folder to the new node, and deploy again.";
 
         var text = DescribeLoss(next.FullName, mount, change.From);
         if (change.IsReturn)
@@ -232,7 +262,7 @@ internal static class StorageChangeFinder
             return text;
 
         var create = StorageChange.IsFolder(target) ? $"mkdir -p {target}" : $"docker volume create {target}";
-        return $"{text} To take it along, run 'gantry service scale {service.FullName}=0', then on node {node} "
+        return $"{text} {start} on node {node} "
             + $"`{create} && cp -a {FormatPath(change.From)}/. {FormatPath(target)}`, and deploy again.";
     }
 

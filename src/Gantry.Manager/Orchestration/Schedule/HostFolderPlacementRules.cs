@@ -48,7 +48,9 @@ internal static class HostFolderPlacementRules
         if (service.Spec is not { Replicas: <= 1, Container.Mounts.Count: > 0 })
             return request;
 
-        var node = FindEarlierNode(state, service) ?? FindRetainedNode(state, service);
+        var node = FindEarlierNode(state, service)
+            ?? FindRetainedNode(state, service)
+            ?? RemovedServiceRules.FindNode(state, service.Stack, service.Name)?.Id;
         return node is null ? request : request with { Slots = [slot with { Preferred = node }] };
     }
 

@@ -39,6 +39,28 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
         return MountCoverage.GetDatabaseMounts(service).Any() ? new DatabaseUpgrade(state, service, next) : null;
     }
 
+    /// <summary>Like <see cref="Describe"/>, for the data that a removed database has left.</summary>
+    /// <returns>Null unless the next service gets that data with another image.</returns>
+    public static string? DescribeAfterRemoval(Snapshot state, string stack, ServiceSpec next)
+    {
+        if (RemovedServiceRules.Find(state, stack, next.Name) is not { } removed)
+            return null;
+        var (old, image) = (removed.Container, next.Container.Image);
+        var isSameProgram = DatabaseImage.GetName(old) == DatabaseImage.GetName(next.Container);
+        var mount = MountCoverage
+            .GetDatabaseMounts(removed)
+            .FirstOrDefault(left => isSameProgram || next.Container.Mounts.Any(other => other.Source == left.Source));
+        if (mount is null || old.Image == image)
+            return null;
+
+        var place = VolumeNameTemplate.Expand(mount.Source!, slot: 1, node: null);
+        var start =
+            $"{removed.FullName} gets image {image}, which may convert the data that {old.Image} has left in {place}.";
+        return DataInventory.Read(state).FindBestBackup(place) is { } newest
+            ? $"{start} No backup is made first, because it is not running. Its newest backup is {newest.Name}, from {newest.At:u}."
+            : $"{start} It has no backup, so there is no way back unless you copy that first.";
+    }
+
     /// <summary>Says which backup has the data as a revision wrote it, how to restore it, and what that loses.</summary>
     public static string DescribeWayBack(Snapshot state, Service service, ServiceRevision earlier)
     {
@@ -66,8 +88,8 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
     /// <summary>Returns what a plan says about the way back; null if the release makes a backup first.</summary>
     public string? Describe()
     {
-        if (DescribeDowngrade() is { } downgrade)
-            return downgrade;
+        if (FindEarlierRevision() is not null)
+            return DescribeDowngrade();
         if (NeedsBackup)
             return null;
 
@@ -79,9 +101,9 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
         return $"{start}. It has no backup, so there is no way back. To make one first: gantry backup run {Service.FullName}";
     }
 
-    /// <returns>Null unless an earlier revision had the next image.</returns>
+    /// <returns>Null unless an earlier revision had the next image, and the data has changed since.</returns>
     public string? DescribeDowngrade() =>
-        FindEarlierRevision() is { } earlier
+        FindEarlierRevision() is { } earlier && !IsRestored(earlier)
             ? $"{Service.FullName} returns to image {Next.Container.Image}, which may not be able to read what {Service.Container.Image} has written. "
                 + DescribeWayBack(State, Service, earlier)
             : null;
@@ -93,6 +115,18 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
             image.Identity is { } identity
             && identity == state.FindRevision(service.Id, service.Revision)?.ImageIdentity
         );
+
+    /// <summary>Whether a backup of that revision was restored after the last start of the service.</summary>
+    private bool IsRestored(ServiceRevision earlier)
+    {
+        var startedAt = State.GetTasks(Service.Id).Max(task => task.Observed.StartedAt) ?? DateTimeOffset.MinValue;
+        var restores = State.GetUses(Service).Select(use => use.Volume.Restore).OfType<VolumeRestore>();
+        return restores.Any(restore =>
+            restore.At > startedAt
+            && restore.Backup is { } id
+            && State.FindByName<VolumeBackup>(id)?.Revision <= earlier.Number
+        );
+    }
 
     private DataCopy? FindNewestBackup() =>
         DataInventory

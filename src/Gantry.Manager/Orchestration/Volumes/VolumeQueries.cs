@@ -94,6 +94,13 @@ internal static class VolumeQueries
             return revision is null ? [] : state.GetUses(service, revision.Container, task.Slot, task.NodeId);
         }
 
+        /// <summary>Returns a volume as an engine has it, preferably that of its home. Later files change none of its options.</summary>
+        public VolumeSpec? FindMadeVolume(string name) =>
+            state
+                .Nodes.OrderByDescending(node => state.FindVolume(name)?.FindHome(node.Id) is not null)
+                .SelectMany(node => node.MadeVolumes ?? [])
+                .FirstOrDefault(made => made.Name == name);
+
         /// <summary>Returns the local volumes of all slots of a service, also while it is stopped.</summary>
         public IEnumerable<VolumeUse> GetUses(Service service)
         {

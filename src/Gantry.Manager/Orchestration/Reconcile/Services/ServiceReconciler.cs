@@ -34,8 +34,10 @@ internal static class ServiceReconciler
         }
 
         PreStartReconciler.Apply(context, service);
-        if (service.IsRemoved)
-            context.Tx.RemoveWhenEmpty(service);
+        if (!service.IsRemoved || context.Tx.State.GetTasks(service.Id).Any())
+            return;
+        RemovedServiceRules.Remember(context.Tx, service);
+        context.Tx.RemoveWhenEmpty(service);
     }
 
     private static void Reconcile(ReconcileContext context, Service service)
