@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.IO.Hashing;
 using Gantry.Host.Files;
 using Gantry.Model.Volumes;
 using Microsoft.Win32.SafeHandles;
@@ -17,10 +16,15 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
 
     private const long ScrubSeconds = 24 * 60 * 60;
 
+    /// <summary>16 MiB. Other threads do not pay for a smaller file.</summary>
+    private const int MinParallelBlocks = 128;
+
     private readonly byte[] _block = new byte[BlockBytes];
 
     // A pass replaces this and changes nothing in it, so that senders can share it.
     private Dictionary<string, SentFile> _sent = new(StringComparer.Ordinal);
+
+    private bool _isFinal;
 
     // When the previous and the current pass began, in Unix seconds.
     private (long Previous, long Current) _passes = (0, time.GetUtcNow().ToUnixTimeSeconds());
@@ -76,6 +80,7 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
     /// <exception cref="IOException">The folder cannot be read. No further pass may follow.</exception>
     public void SendPass(BinaryWriter writer, bool isFinal, CancellationToken ct)
     {
+        _isFinal = isFinal;
         var settledBefore = isFinal ? long.MinValue : FileTimes.Flush(root, time);
         var (before, digest, folders) = (_sent, new FolderDigest(), new List<FileEntry>());
 
@@ -187,22 +192,14 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
     {
         var (entry, content) = (file.Entry, file.Content!);
         WriteOpenFile(writer, entry);
-        var hashes = new Dictionary<long, UInt128>();
-        foreach (
-            var parts in (next.IsOmitted ? [] : FileExtent.FindAll(content, entry.Bytes))
-                .SelectMany(e => e.Split(BlockBytes))
-                .GroupBy(e => e.Offset - (e.Offset % BlockBytes))
-        )
+        List<FileBlock> blocks = next.IsOmitted ? [] : [.. FileBlock.FindAll(content, entry.Bytes, BlockBytes)];
+        var hashes = _isFinal && sent is not null ? FindUnchanged(content, blocks, sent, ct) : [];
+        foreach (var block in blocks)
         {
             ct.ThrowIfCancellationRequested();
-            var block = new FileExtent(parts.Key, Math.Min(BlockBytes, entry.Bytes - parts.Key));
-            hashes[block.Offset] = SendBlock(
-                writer,
-                content,
-                block,
-                [.. parts],
-                sent?.TryGetValue(block.Offset, out var old) is true ? old : null
-            );
+            var offset = block.Range.Offset;
+            if (!hashes.ContainsKey(offset))
+                hashes[offset] = SendBlock(writer, content, block, sent?.TryGetValue(offset, out var old) is true ? old : null);
         }
 
         foreach (
@@ -218,40 +215,51 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
         return next with { Blocks = hashes };
     }
 
-    /// <param name="parts">
-    /// The ranges of the block that hold data. Only these are read, so that the checksum matches the data sent.
-    /// </param>
-    private UInt128 SendBlock(
-        BinaryWriter writer,
+    /// <summary>Compares a large file on all cores, because its writers wait for the final pass.</summary>
+    /// <returns>The checksums of blocks that need not be sent, by offset.</returns>
+    private static Dictionary<long, UInt128> FindUnchanged(
         SafeFileHandle content,
-        FileExtent block,
-        List<FileExtent> parts,
-        UInt128? sent
+        List<FileBlock> blocks,
+        Dictionary<long, UInt128> sent,
+        CancellationToken ct
     )
     {
-        var bytes = _block.AsSpan(0, (int)block.Length);
-        var hasHoles = parts[0] != block;
-        if (hasHoles)
-            bytes.Clear();
-        foreach (var part in parts)
-            FileExtent.Read(content, bytes.Slice((int)(part.Offset - block.Offset), (int)part.Length), part.Offset);
-        var hash = XxHash128.HashToUInt128(bytes);
+        if (blocks.Count < MinParallelBlocks)
+            return [];
+
+        var perCore = (blocks.Count / Environment.ProcessorCount) + 1;
+        var comparisons = blocks.Chunk(perCore).Select(part => Task.Factory.StartNew(() => Compare(part), ct, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+        var unchanged = Task.WhenAll(comparisons).GetAwaiter().GetResult();
+        return unchanged.SelectMany(offsets => offsets).ToDictionary(offset => offset, offset => sent[offset]);
+
+        List<long> Compare(FileBlock[] part)
+        {
+            var buffer = new byte[BlockBytes];
+            var same = part.TakeWhile(_ => !ct.IsCancellationRequested)
+                .Where(block => sent.TryGetValue(block.Range.Offset, out var hash) && hash == block.Read(content, buffer));
+            return [.. same.Select(block => block.Range.Offset)];
+        }
+    }
+
+    private UInt128 SendBlock(BinaryWriter writer, SafeFileHandle content, FileBlock block, UInt128? sent)
+    {
+        var hash = block.Read(content, _block);
         if (hash == sent)
         {
             if (IsScrubDue(hash))
-                WriteVerifyBlock(writer, block, hash);
+                WriteVerifyBlock(writer, block.Range, hash);
             return hash;
         }
 
-        if (hasHoles && sent is not null)
-            WriteRange(writer, FolderSyncOperation.PunchHole, block);
-        foreach (var part in parts)
+        if (block.HasHoles && sent is not null)
+            WriteRange(writer, FolderSyncOperation.PunchHole, block.Range);
+        foreach (var part in block.Parts)
         {
             WriteRange(writer, FolderSyncOperation.Write, part);
-            writer.Write(bytes.Slice((int)(part.Offset - block.Offset), (int)part.Length));
+            writer.Write(block.Slice(_block, part));
         }
 
-        WriteVerifyBlock(writer, block, hash);
+        WriteVerifyBlock(writer, block.Range, hash);
         return hash;
     }
 
