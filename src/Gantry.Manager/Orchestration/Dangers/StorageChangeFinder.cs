@@ -44,9 +44,12 @@ internal static class StorageChangeFinder
         if (before.FindLatest(next.Name) is not { } service)
             return null;
         var mount = GetDataMounts(service).FirstOrDefault(old => old.Target.TrimEnd('/') == empty.Target.TrimEnd('/'));
-        if (mount is null || IsJudgedByResolver(service, mount, empty) || next.Container.MountsVolume(mount.Source!))
+        if (mount is null || IsSameRelativePath(mount, empty) || next.Container.MountsVolume(mount.Source!))
             return null;
-        if (CreateChange(before, service, mount) is not { } change)
+
+        // The resolver of relative mounts refuses to leave a deployed host folder, whatever it has.
+        var isDeployedFolder = mount.Type == MountType.Bind && !service.IsRemoved;
+        if (isDeployedFolder || CreateChange(before, service, mount) is not { } change)
             return null;
 
         return new(Danger.EmptyStart, GetSubject(mount, change), DescribeLoss(service.FullName, mount, change.From))
@@ -55,9 +58,9 @@ internal static class StorageChangeFinder
         };
     }
 
-    // Only the resolver of relative mounts knows whether the request replaces their files.
-    private static bool IsJudgedByResolver(Service service, Mount mount, Mount relative) =>
-        service.IsRemoved ? mount.ProjectPath == relative.ProjectPath : mount.Type == MountType.Bind;
+    // Such a mount gets another volume only if the request replaces its files.
+    private static bool IsSameRelativePath(Mount old, Mount next) =>
+        old.ProjectPath is not null && old.ProjectPath == next.ProjectPath;
 
     private static string GetSubject(Mount mount, StorageChange change) =>
         StorageChange.IsFolder(change.From) ? mount.Source! : change.From;
@@ -106,19 +109,17 @@ internal static class StorageChangeFinder
         StorageChange change
     )
     {
-        // VolumeSwitchFinder judges a deployed volume that gives way to none, or to a new one.
-        var needsFiles = service.IsRemoved || StorageChange.IsFolder(change.From);
         var replacements = FindReplacements(next, mount);
         if (replacements.Count == 0)
-            return needsFiles && change.IsKnownDatabase && !IsOtherProgram(service, next) ? change : null;
+            return change.IsKnownDatabase && !IsOtherProgram(service, next) ? ToNewStorage(change) : null;
         if (replacements is [{ Type: MountType.Tmpfs }])
             return change.IsKnownDatabase ? change : null;
         if (replacements is not [{ Tree: null } replacement] || after.FindPlace(replacement) is not { } to)
             return null;
-        if (mount.ProjectPath is not null && IsJudgedByResolver(service, mount, replacement))
+        if (IsSameRelativePath(mount, replacement))
             return null;
         if (!StorageChange.IsFolder(to) && after.WouldCreate(to))
-            return needsFiles ? change : null;
+            return ToNewStorage(change);
         return change with
         {
             To = to,
@@ -127,6 +128,10 @@ internal static class StorageChangeFinder
             IsReturn = HasMounted(after.State, service, replacement),
         };
     }
+
+    // VolumeSwitchFinder judges a deployed volume that gives way to none, or to a new one.
+    private static StorageChange? ToNewStorage(StorageChange change) =>
+        change.FollowsRemoval || StorageChange.IsFolder(change.From) ? change : null;
 
     // After a removal, the name of a service may stand for something else.
     private static bool IsOtherProgram(Service service, Service next) =>

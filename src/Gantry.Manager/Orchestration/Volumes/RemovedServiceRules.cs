@@ -98,7 +98,7 @@ internal static class RemovedServiceRules
                 ?.Node;
 
         var volume = state.FindVolume(VolumeNameTemplate.Expand(mount.Source!, slot: 1, node: null));
-        return volume?.Homes.FirstOrDefault()?.Node;
+        return volume?.Homes is [var home, ..] ? home.Node : null;
     }
 
     private static Mount ToStored(Snapshot state, Mount mount)

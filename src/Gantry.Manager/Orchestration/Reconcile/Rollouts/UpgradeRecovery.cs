@@ -76,11 +76,7 @@ internal static class UpgradeRecovery
             state.FindRevision(service.Id, service.Revision)!
         );
 
-        // Replicas that the update has not reached keep their data as it was.
-        var hasUntouched = state
-            .GetTasks(service.Id)
-            .Any(task => task.IsInService && task.CreatedAt < rollback.At && task.Revision == service.Revision);
-        if (upgrade.HasRun && !hasUntouched && !rollback.IsRequested)
+        if (CanReturn(state, service, rollback))
             Return(
                 context,
                 service,
@@ -98,6 +94,15 @@ internal static class UpgradeRecovery
                 new RolloutFailure(failed, $"{reason} {wayBack}")
             );
         return true;
+    }
+
+    private static bool CanReturn(Snapshot state, Service service, RecordedRollback rollback)
+    {
+        // Replicas that the update has not reached keep their data as it was.
+        var hasUntouched = state
+            .GetTasks(service.Id)
+            .Any(task => task.IsInService && task.CreatedAt < rollback.At && task.Revision == service.Revision);
+        return rollback is { IsRequested: false, Upgrade.HasRun: true } && !hasUntouched;
     }
 
     private static bool HasNeverExited(ServiceTask task) =>
