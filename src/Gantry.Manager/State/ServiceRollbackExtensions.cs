@@ -63,7 +63,11 @@ internal static class ServiceRollbackExtensions
                     FileSpec = (to.FileSpec ?? service.FileSpec) with { Container = to.Container },
                     Overrides = new ServiceOverrides { Replicas = service.Overrides.Replicas },
                     Generation = to.Container.Generation,
-                    Rollback = new RecordedRollback(to.Number, reason, now) { IsRequested = isRequested },
+                    Rollback = new RecordedRollback(to.Number, reason, now)
+                    {
+                        IsRequested = isRequested,
+                        Upgrade = tx.State.FindUndoneUpgrade(service, to.Container),
+                    },
                     Rollout = service.CreateRolloutBackTo(to.Number, now),
                     HaltedRevision = null,
                     HaltReason = null,
@@ -88,6 +92,24 @@ internal static class ServiceRollbackExtensions
                     .Max() + 1,
             Rollback = HasUndoneChange(state, service) ? service.Rollback : null,
         };
+
+    /// <returns>Null unless a rollback to this spec would give data of the service's image to another one.</returns>
+    public static UndoneUpgrade? FindUndoneUpgrade(this Snapshot state, Service service, ContainerSpec earlier)
+    {
+        var started = state
+            .GetTasks(service.Id)
+            .Where(task => task.Revision == service.Revision && task.Observed.StartedAt is not null)
+            .ToList();
+        if (started.Count == 0 || WritableStorage.FindUpgraded(earlier, service) is null)
+            return null;
+        return new UndoneUpgrade(
+            service.Revision,
+            HasRun: started.Exists(task => task.HasWorked || HasNeverExited(task))
+        );
+    }
+
+    private static bool HasNeverExited(ServiceTask task) =>
+        task is { State: TaskState.Running, Observed: { HasExited: false, LocalRestarts: null or { ExitCode: null } } };
 
     // A restart tries an earlier restart again, but not a release that was rolled back.
     private static bool HasUndoneChange(Snapshot state, Service service)

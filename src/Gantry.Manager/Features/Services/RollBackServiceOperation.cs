@@ -1,5 +1,4 @@
 using Gantry.Manager.Changes;
-using Gantry.Manager.Orchestration.Reconcile.Rollouts;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Tables;
@@ -54,8 +53,7 @@ internal sealed class RollBackServiceOperation(ControlOperationExecutor executor
                     $"The earlier version of {service.FullName} needs {holder.Claim}, which {(caller.CanSee(holder.Key.Name) ? $"stack '{holder.Key.Name}'" : "another stack")} now uses. Remove it there first."
                 );
 
-            UpgradeRecovery.RollBack(
-                context.Tx,
+            context.Tx.RollBack(
                 service,
                 earlier,
                 $"{context.Actor} requested the rollback.",

@@ -80,7 +80,7 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
         {
             // The restored placement rules might find them a node.
             StopAll(context, service, t => t.NodeId is null);
-            var restored = UpgradeRecovery.RollBack(context.Tx, service, earlier, failure.Reason, context.Now);
+            var restored = context.Tx.RollBack(service, earlier, failure.Reason, context.Now);
             context.RecordEvent(
                 failure.Task,
                 EventType.ServiceRolledBack,

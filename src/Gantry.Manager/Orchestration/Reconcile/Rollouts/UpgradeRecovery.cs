@@ -12,38 +12,6 @@ namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
 /// </summary>
 internal static class UpgradeRecovery
 {
-    /// <summary>Restores an earlier revision, and watches whether its image can read the data.</summary>
-    public static Service RollBack(
-        Transaction tx,
-        Service service,
-        ServiceRevision earlier,
-        string reason,
-        DateTimeOffset now,
-        bool isRequested = false
-    )
-    {
-        var upgrade = FindUpgrade(tx.State, service, earlier.Container);
-        var restored = tx.RollBack(service, earlier, reason, now, isRequested);
-        restored = restored with { Rollback = restored.Rollback! with { Upgrade = upgrade } };
-        tx.Put(restored);
-        return restored;
-    }
-
-    /// <returns>Null unless a rollback to this spec would give data of the service's image to another one.</returns>
-    public static UndoneUpgrade? FindUpgrade(Snapshot state, Service service, ContainerSpec earlier)
-    {
-        var started = state
-            .GetTasks(service.Id)
-            .Where(task => task.Revision == service.Revision && task.Observed.StartedAt is not null)
-            .ToList();
-        if (started.Count == 0 || WritableStorage.FindUpgraded(earlier, service) is null)
-            return null;
-        return new UndoneUpgrade(
-            service.Revision,
-            HasRun: started.Exists(task => task.HasWorked || HasNeverExited(task))
-        );
-    }
-
     /// <returns>Whether the service was changed, so that its rollout must wait for the next round.</returns>
     public static bool Apply(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots)
     {
@@ -105,9 +73,6 @@ internal static class UpgradeRecovery
         return rollback is { IsRequested: false, Upgrade.HasRun: true } && !hasUntouched;
     }
 
-    private static bool HasNeverExited(ServiceTask task) =>
-        task is { State: TaskState.Running, Observed: { HasExited: false, LocalRestarts: null or { ExitCode: null } } };
-
     private static bool HasProved(ReconcileContext context, Service service, ServiceTask task) =>
         task is { IsInService: true, InServiceSince: { } since }
         && context.HasPassed(service.Id, service.Stack, since + RolloutReconciler.MonitorPeriod);
@@ -134,7 +99,7 @@ internal static class UpgradeRecovery
         context.Tx.Put(
             returned with
             {
-                Rollback = returned.Rollback! with { IsReturn = true, IsOfStack = rollback.IsOfStack },
+                Rollback = returned.Rollback! with { Upgrade = null, IsReturn = true, IsOfStack = rollback.IsOfStack },
             }
         );
         context.RecordEvent(

@@ -1,5 +1,4 @@
 using Gantry.Manager.Orchestration.Reconcile.Releases;
-using Gantry.Manager.Orchestration.Reconcile.Rollouts;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
@@ -175,7 +174,7 @@ internal static class StackReconciler
                 IsRequested = true,
                 IsOfStack = true,
                 AwaitsJobs = revision.RunsJobs,
-                Upgrade = UpgradeRecovery.FindUpgrade(context.Tx.State, before, spec.Container),
+                Upgrade = context.Tx.State.FindUndoneUpgrade(before, spec.Container),
             };
             context.Tx.Put(
                 service with

@@ -1,10 +1,10 @@
-using Gantry.Cli.Commands.Stacks;
+using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 
-namespace Gantry.Cli.Commands.Projects;
+namespace Gantry.Cli.Commands.Stacks;
 
 /// <summary>
 /// Asks before a project becomes a new stack only because its folder was renamed. Under Compose, too, it would leave its named
