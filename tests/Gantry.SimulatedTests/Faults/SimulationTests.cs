@@ -67,6 +67,8 @@ public sealed class SimulationTests
     [InlineData("Switch Volume, Switch Folder, RenameProject, Respell")]
     [InlineData("Switch Volume, Switch Bound, RenameProject, Respell")]
     [InlineData("Switch Project, Switch Unnamed")]
+    [InlineData("Switch Unnamed, Force Folder, RemoveAndSwitch Volume")]
+    [InlineData("Switch Bound, RemoveAndSwitch Volume, RestoreAndFailOver, Switch Bound")]
     [InlineData("Switch Project, FailUpgrade, RenameProject, Switch Volume")]
     public async Task Fixed_lists_of_storage_steps_break_no_rule(string steps) =>
         Assert.Null(await StorageRun.FindViolationAsync(StorageStep.ParseList(steps)));

@@ -169,8 +169,14 @@ internal static class StorageChangeFinder
             .Where(folder => folder.Path == replacement.Source && folder.LeftAt is null)
             .Where(folder => !HostFolderRules.IsReleased(state, next, folder))
             .Select(folder => folder.Node);
-        var volumes = state.FindVolume(replacement.Source!)?.Homes.Select(home => home.Node) ?? [];
-        var homes = folders.Concat(volumes).Select(node => state.GetNodeName(node)).ToList();
+        var volumes = DataInventory
+            .Read(state)
+            .ListOnNodes(replacement.Source!)
+            .Where(copy => copy.Kind == DataCopyKind.Current);
+        var homes = folders
+            .Select(node => state.GetNodeName(node))
+            .Union(volumes.Select(copy => copy.Node!.Name))
+            .ToList();
         return homes.Except(change.Nodes).Any() ? homes : change.NextNodes;
     }
 

@@ -26,7 +26,7 @@ internal static class VolumeSwitchFinder
                     continue;
                 var unnamed = AnonymousVolume.GetNameTemplate(service.FullName, mount.Target);
                 var volumes = after.FindExisting(unnamed);
-                if (volumes.Count > 0)
+                if (volumes.Count > 0 && !HadOtherStorage(before, service, mount.Target, unnamed))
                     yield return new VolumeSwitch(service.FullName, mount.Target, unnamed, volumes, mount)
                     {
                         StartsEmpty = true,
@@ -34,6 +34,12 @@ internal static class VolumeSwitchFinder
             }
         }
     }
+
+    // Then the unnamed volume was given up earlier, and its data is outdated.
+    private static bool HadOtherStorage(DeclaredStack before, Service service, string path, string unnamed) =>
+        before.FindLatest(service.Name) is { } removed
+        && AnonymousVolume.FindMount(removed.Container, path.TrimEnd('/')) is { Source: { } source }
+        && source != unnamed;
 
     private static IEnumerable<VolumeSwitch> FindInDeployed(DeclaredStack before, DeclaredStack after)
     {
