@@ -65,7 +65,9 @@ internal static class HostFolderPlacementRules
             )
                 return used.Node;
 
-            var homes = revision.Container.GetVolumeNames().SelectMany(name => state.FindVolume(name)?.Homes ?? []);
+            var homes = state
+                .GetUses(service, revision.Container, slot: 1, node: null)
+                .SelectMany(use => use.Volume.Homes);
             if (homes.FirstOrDefault() is { } home)
                 return home.Node;
         }
