@@ -19,12 +19,19 @@ internal abstract partial class ProjectSequence(GitServer git, int seed)
     private readonly Random _random = new(seed);
     private readonly List<(string Revision, string Commit)> _releases = [];
     private readonly List<string> _log = [];
+
+    /// <summary>The container's content of the files that the last release has replaced, while a rollback can bring it back.</summary>
+    private Dictionary<string, string> _replaced = [];
+
     private string _head = "";
 
     protected GitServer Git => git;
 
     /// <summary>Makes the content of each step unique.</summary>
     protected int Count => _log.Count;
+
+    /// <summary>A failed commit changes a file that the container has rewritten, so the next commit is refused again.</summary>
+    protected bool HasOpenConflict { get; private set; }
 
     /// <summary>It has the service <c>app</c>, which mounts <c>./app</c> and is unhealthy if <c>${VERSION}</c> is <c>bad1</c>.</summary>
     protected abstract string Compose { get; }
@@ -104,21 +111,36 @@ internal abstract partial class ProjectSequence(GitServer git, int seed)
     {
         var (code, text) = await TryRunGantryAsync(command);
         var answers = AnswerRegex().Matches(code == 1 ? text : "");
+        Dictionary<string, string> replaced = [];
         foreach (var path in answers.Select(answer => answer.Groups[1].Value).Where(path => path.Length > 0))
-            await DiscardAsync(path);
+            replaced[path] = await ReadRewrittenAsync(path);
         if (answers.Count > 0)
             (code, text) = await TryRunGantryAsync($"{command} {string.Join(' ', answers)}");
 
         Assert.True(code == (isBad ? 4 : 0), $"gantry {command}: {text}");
-        if (!isBad)
-            await RecordReleaseAsync();
+        if (isBad)
+        {
+            // The rollback has brought these files back. A node remembers only the last ones that were replaced.
+            HasOpenConflict = replaced.Count > 0;
+            if (HasOpenConflict)
+                _replaced.Clear();
+            return;
+        }
+
+        foreach (var path in replaced.Keys)
+            await git.RunAsync($"git checkout -q -- {path} || rm {path}", Oracle);
+        await RecordReleaseAsync();
+        if (replaced.Count > 0)
+            _replaced = replaced;
     }
 
     protected async Task RecordReleaseAsync()
     {
+        HasOpenConflict = false;
         await PullAsync(_head);
         var revision = await RunGantryAsync("stack ls --format {{.Revision}}");
-        _releases.RemoveAll(release => release.Revision == revision);
+        if (_releases.RemoveAll(release => release.Revision == revision) == 0)
+            _replaced.Clear();
         _releases.Add((revision, _head));
     }
 
@@ -129,6 +151,8 @@ internal abstract partial class ProjectSequence(GitServer git, int seed)
         await RunGantryAsync($"stack rollback shop {revision} --yes");
         _releases.Clear();
 
+        var rewritten = await git.RunAsync("git status --porcelain", Oracle);
+
         // Git would refuse. Gantry keeps a rewritten file in another volume, or in place if the earlier commit lacks it.
         await git.RunAsync(
             $"git diff --no-renames --name-only --diff-filter=M HEAD {commit} | xargs -r git checkout -q --; git diff --name-only | xargs -r tar cf ../kept.tar; git checkout -q .",
@@ -136,6 +160,11 @@ internal abstract partial class ProjectSequence(GitServer git, int seed)
         );
         await PullAsync(commit);
         await git.RunAsync("[ ! -e ../kept.tar ] || tar xf ../kept.tar; rm -f ../kept.tar", Oracle);
+        foreach (
+            var (path, content) in _replaced.Where(file => !rewritten.Contains(file.Key[2..], StringComparison.Ordinal))
+        )
+            await git.RunAsync($"mkdir -p $(dirname {path}); echo {content} >{path}", Oracle);
+        _replaced.Clear();
     }
 
     protected virtual async Task RecreateAsync()
@@ -150,8 +179,8 @@ internal abstract partial class ProjectSequence(GitServer git, int seed)
         SubmitAsync($"deploy shop --yes -f {git.GetPath("compose.yaml", checkout)}", isBad);
 
     // A refusal is right only if the container has changed the file.
-    private Task<string> DiscardAsync(string path) =>
-        git.RunAsync($"git status --porcelain {path} | grep -q .; git checkout -q -- {path} || rm {path}", Oracle);
+    private Task<string> ReadRewrittenAsync(string path) =>
+        git.RunAsync($"git status --porcelain {path} | grep -q .; cat {path}", Oracle);
 
     private Task EditAsync() => ChangeAsync(Good);
 
@@ -190,6 +219,9 @@ internal abstract partial class ProjectSequence(GitServer git, int seed)
         var node = await RunGantryAsync("service ps shop_app --filter desired-state=running --format {{.Node}}");
         await RunGantryAsync($"node drain {node} --move-volumes");
         await RunGantryAsync($"node uncordon {node}");
+
+        // What was set aside stays on that node.
+        _replaced.Clear();
     }
 
     [GeneratedRegex(@"--data-files \./app/uploads|--replace-files (\./app/\d/file)")]

@@ -110,6 +110,8 @@ internal sealed class SimulatedProjectSequence(FollowedShop shop, int seed) : Pr
     private async Task PushImageLateAsync()
     {
         await EnsureFollowingAsync();
+        if (HasOpenConflict)
+            await FollowAsync();
         _tag = $"{Count}";
         await CommitAsync();
         Assert.Equal("waiting", (await shop.PollAsync()).State);
