@@ -15,6 +15,17 @@ public sealed record RequestPoint(
 {
     public static string FormatDuration(double seconds) => seconds < 1 ? $"{seconds * 1000:0.#}ms" : $"{seconds:0.#}s";
 
+    /// <summary>Adds up the requests of several services. Their latencies cannot be combined.</summary>
+    /// <returns>Null if there are no points.</returns>
+    public static RequestPoint? Sum(IReadOnlyList<RequestPoint> points)
+    {
+        if (points.Count == 0)
+            return null;
+        var rate = points.Sum(point => point.RequestsPerSecond);
+        var errors = points.Sum(point => point.RequestsPerSecond * point.ErrorRate);
+        return new RequestPoint(points.Min(point => point.At), rate, rate > 0 ? errors / rate : 0);
+    }
+
     public string FormatRate() => $"{RequestsPerSecond:0.##}";
 
     public string FormatErrors() => RequestsPerSecond > 0 ? $"{ErrorRate:0.#%}" : "-";

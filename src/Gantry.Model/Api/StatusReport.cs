@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Conditions;
 
 namespace Gantry.Model.Api;
@@ -18,7 +19,12 @@ public sealed record StackStatus(
     StackRevisionItem? LastRelease,
     DateTimeOffset? BackedUpAt,
     IReadOnlyList<string> VolumesWithoutBackup
-);
+)
+{
+    /// <summary>The requests to its services through the ingress in the last minute, without latencies; null if none are known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RequestPoint? Requests { get; init; }
+}
 
 /// <summary>One service of a <see cref="StackStatus"/>. See <see cref="ServiceItem"/> for the members of the same names.</summary>
 /// <param name="BuiltImage">The ID of its image if a client has built or sent that; otherwise null.</param>
@@ -40,4 +46,8 @@ public sealed record ServiceStatus(
 /// Null without TLS. Otherwise <c>valid</c>, <c>pending</c>, <c>failed</c>, <c>expired</c>, <c>staging</c>, or <c>internal</c>: of the
 /// cluster's own CA.
 /// </param>
-public sealed record ServiceUrl(string? Hostname, string Path, string? Certificate);
+public sealed record ServiceUrl(string? Hostname, string Path, string? Certificate)
+{
+    /// <param name="server">The host under which the reader reaches the cluster.</param>
+    public string Format(string server) => $"{(Certificate is null ? "http" : "https")}://{Hostname ?? server}{Path}";
+}

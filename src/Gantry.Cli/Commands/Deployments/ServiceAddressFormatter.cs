@@ -15,7 +15,7 @@ internal static class ServiceAddressFormatter
 
     private static string Format(ServiceUrl url, string server)
     {
-        var address = $"{(url.Certificate is null ? "http" : "https")}://{url.Hostname ?? server}{url.Path}";
+        var address = url.Format(server);
         return url.Certificate switch
         {
             null => address,

@@ -81,6 +81,8 @@ internal sealed class StatusCommand(CommandContext context)
 
         Printer.WriteTable(table);
         Printer.WriteLine();
+        if (stack.Requests is { RequestsPerSecond: > 0 } requests)
+            Print($"Requests: {requests.FormatRate()}/s in the last minute, {requests.FormatErrors()} errors");
         if (stack.LastRelease is { } release)
             Print(
                 $"Last release: revision {release.Revision} by {release.CreatedBy}, {FormatRelease(release)}{(release.Message is { } message ? $": {message}" : "")}"

@@ -9,7 +9,12 @@ using Gantry.Model.Api;
 namespace Gantry.Manager.Features.Status;
 
 /// <summary>The API route behind <c>gantry status</c>.</summary>
-internal sealed class StatusRoutes(StateStore store, ConditionReader conditions, TimeProvider time) : IApiRoutes
+internal sealed class StatusRoutes(
+    StateStore store,
+    ConditionReader conditions,
+    NodeResourceUsageCache usages,
+    TimeProvider time
+) : IApiRoutes
 {
     public void Map(ApiRouteTable routes) =>
         routes.MapStream(
@@ -34,10 +39,21 @@ internal sealed class StatusRoutes(StateStore store, ConditionReader conditions,
         return new StatusReport(
             [
                 .. stacks.Select(stack =>
-                    StackStatusMapper.ToStatus(state, stack, [.. volumes[stack.Name]], time.GetUtcNow())
+                    StackStatusMapper.ToStatus(state, stack, [.. volumes[stack.Name]], time.GetUtcNow()) with
+                    {
+                        Requests = SumRequests(state, stack.Name),
+                    }
                 ),
             ],
             conditions.ReadFor(state, caller).FindAll(condition => name is null || (condition.Stack ?? name) == name)
         );
     }
+
+    private RequestPoint? SumRequests(Snapshot state, string stack) =>
+        RequestPoint.Sum([
+            .. state
+                .GetServices(stack)
+                .Select(service => usages.History.FindRequestsOfLastMinute(service.Id))
+                .OfType<RequestPoint>(),
+        ]);
 }
