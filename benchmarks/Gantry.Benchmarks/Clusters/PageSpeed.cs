@@ -21,7 +21,7 @@ internal static class PageSpeed
     /// <summary>Records when the browser has painted the overview. Polling would delay the painting.</summary>
     private const string NoteShown = """
         new MutationObserver((_, observer) => {
-            if (![...document.querySelectorAll('h2')].some(heading => heading.textContent === 'Latest')) return;
+            if (!document.querySelector('td a.name')) return;
             observer.disconnect();
             requestAnimationFrame(() => setTimeout(() => window.shownAt = performance.now()));
         }).observe(document, { childList: true, subtree: true });

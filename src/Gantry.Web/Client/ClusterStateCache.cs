@@ -99,6 +99,9 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     /// <summary>False for users who have roles only in single stacks.</summary>
     public bool MaySeeNodes => Me is not { Role: null };
 
+    /// <summary>Whether the user may deploy any stack.</summary>
+    public bool MayDeploy => HasRole(Role.Deployer) || Me?.Stacks.Values.Any(role => role >= Role.Deployer) is true;
+
     /// <summary>Whether the user is not logged in, or the session has ended.</summary>
     public bool NeedsLogin { get; private set; }
 

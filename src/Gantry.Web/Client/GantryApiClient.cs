@@ -12,9 +12,6 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time) :
     private const int LongListItems = 1000;
     private readonly BrowserTimeProvider _time = time;
 
-    /// <summary>Whether the server has reported that no user exists yet.</summary>
-    public bool NeedsFirstUser { get; private set; }
-
     /// <summary>Yields the whole list by ID, then each change, until the connection ends.</summary>
     /// <exception cref="ApiException">The server has refused the request, or does not respond.</exception>
     public async IAsyncEnumerable<(Dictionary<string, T>? List, WatchEvent<T>? Change)> WatchAsync<T>(
@@ -48,7 +45,6 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time) :
         var response = await base.TransmitAsync(message, completion, ct);
         if (response.Headers.Date is { } date)
             _time.Synchronize(date, sent);
-        NeedsFirstUser |= !response.IsSuccessStatusCode && response.Headers.Contains(LoginRequest.FirstUserHeader);
         return response;
     }
 

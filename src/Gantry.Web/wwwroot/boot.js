@@ -52,12 +52,29 @@ async function load(uri) {
     return new Response(file.content, { headers: { 'content-type': file.type } });
 }
 
+/** Adds a script or a link before our own style sheet, whose rules must win. */
+function add(name, attributes) {
+    const element = document.createElement(name);
+    for (const [key, value] of Object.entries(attributes)) element.setAttribute(key, value);
+    document.getElementById('own-styles').before(element);
+    return new Promise((loaded, failed) => Object.assign(element, { onload: loaded, onerror: failed }));
+}
+
 async function start() {
-    const started = Blazor.start({ loadBootResource: (type, name, uri) => type === 'dotnetjs' || type === 'manifest' ? undefined : load(uri) });
+    // The application says so if the server does not answer.
+    const asking = fetch('v1/me').catch(() => undefined);
     await new Promise(loaded => addEventListener('load', loaded));
-    const isStyled = [...document.querySelectorAll('link[rel=stylesheet]')].every(link => link.sheet);
-    if (!isStyled || !globalThis.gantry || !globalThis.mudElementRef) throw new Error('A style sheet or script is missing.');
-    await started;
+    if (!document.getElementById('own-styles').sheet || !globalThis.gantry || !globalThis.logIn) throw new Error('A style sheet or script is missing.');
+    const caller = await asking;
+    if (caller?.status === 401) await logIn(caller.headers.has('Gantry-First-User'));
+
+    await Promise.all([
+        add('link', { rel: 'modulepreload', href: '_framework/dotnet.js' }),
+        add('link', { rel: 'stylesheet', href: '_content/MudBlazor/MudBlazor.min.css' }),
+        add('script', { src: '_content/MudBlazor/MudBlazor.min.js' }),
+        add('script', { src: '_framework/blazor.webassembly.js', autostart: 'false' }),
+    ]);
+    await Blazor.start({ loadBootResource: (type, name, uri) => type === 'dotnetjs' || type === 'manifest' ? undefined : load(uri) });
     isStarted = true;
     await keep();
 }

@@ -392,9 +392,12 @@ public sealed class PageActionTests
         }
 
         await _browser.OpenAsync("ingress");
-        await Page.GetByTitle("Needs the role admin.").WaitForAsync();
-        Assert.True(await Button("Store a certificate").IsDisabledAsync());
         await Button("pause shop.example.com/").ClickAsync();
+        Assert.Equal(0, await Button("Store a certificate").CountAsync());
+        Assert.Equal(
+            ["Stacks", "Activity", "Network", "Data", "Settings"],
+            await Page.Locator(".rail-link > span:not(.badge)").AllInnerTextsAsync()
+        );
         await Button("resume shop.example.com/").ClickAsync();
         await Cell("active").WaitForAsync();
         Assert.False(await Page.GetByText("This page is incomplete").IsVisibleAsync());
@@ -423,7 +426,7 @@ public sealed class PageActionTests
         // Removing the user logs her out.
         (await command.RunAsync(Ct, "user", "rm", "dora")).ExpectSuccess();
         await LogInAsync("ana", Password);
-        await Heading("Overview").WaitForAsync();
+        await Heading("Volumes").WaitForAsync();
     }
 
     private async Task LogInAsync(string user, string password)
@@ -600,6 +603,7 @@ public sealed class PageActionTests
         await Button("One replica of web less").ClickAsync();
         await Dialog.GetByText("Stop the last replica of shop_web?").WaitForAsync();
         await ConfirmAsync("Cancel");
+        await Page.GetByRole(AriaRole.Link, new() { Name = "settings", Exact = true }).ClickAsync();
         await Button("Stop").ClickAsync();
         await ConfirmAsync("Stop");
         await State("stopped").WaitForAsync();
@@ -631,7 +635,7 @@ public sealed class PageActionTests
         await Page.GetByLabel("New password").FillAsync("another horse battery");
         await Button("Change password").ClickAsync();
         await LogInAsync("ana", "another horse battery");
-        await Heading("Overview").WaitForAsync();
+        await Heading("Settings").WaitForAsync();
     }
 
     private ILocator Button(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });

@@ -91,6 +91,7 @@ public sealed class PageScaleTests
         await page.ReloadAsync();
         await page.Locator("select").WaitForAsync();
         await browser.OpenAsync("stacks/wide?tab=events");
+        await page.Locator("summary").ClickAsync();
         await page.GetByText("deployed revision 1 of stack wide").WaitForAsync();
 
         // A finished deployment has recorded only its first tasks.

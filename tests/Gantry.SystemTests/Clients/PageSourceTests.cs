@@ -37,7 +37,7 @@ public sealed class PageSourceTests
         await page.GetByText("succeeded").First.WaitForAsync();
 
         await cluster.Server.RunScriptAsync("gantry source sync shop --data-files ./app/uploads", Ct);
-        await browser.OpenAsync("stacks/shop");
+        await browser.OpenAsync("stacks/shop?tab=settings");
         await page.GetByText("./app/uploads is data").WaitForAsync();
         Assert.Empty(await browser.InspectAsync("stack-from-git"));
 

@@ -37,7 +37,6 @@ public sealed class PageTests
     private static readonly string[] Lists =
     [
         "",
-        "stacks",
         "services",
         "deployments",
         "jobs",
@@ -129,7 +128,8 @@ public sealed class PageTests
         var reason = page.Locator(".problems li").Filter(new() { HasText = "deployment of shop" });
         await reason.GetByText("Exited with code 3").WaitForAsync();
         await reason.GetByRole(AriaRole.Link, new() { Name = "Show" }).WaitForAsync();
-        await page.Locator("section").Filter(new() { HasText = "Latest" }).GetByText("shop").First.WaitForAsync();
+        await browser.RowAsync("shop", "http://shop.example.com", "revision 2 by ana, failed");
+        await browser.OpenAsync("nodes");
         foreach (var chart in (string[])["CPU", "Memory", "Network traffic", "Disk reads and writes"])
             await page.GetByRole(AriaRole.Img, new() { Name = $"{chart} over the last hour" }).WaitForAsync();
 
@@ -147,7 +147,7 @@ public sealed class PageTests
 
         await ReadBusyPagesAsync(browser);
         await browser.OpenAsync("stacks/shop");
-        await page.Locator("a[href='http://shop.example.com/']").WaitForAsync();
+        await page.Locator("a[href='http://shop.example.com']").WaitForAsync();
         await browser.OpenAsync("map");
         await page.Locator(".map-task").Filter(new() { HasText = "shop_cache.1" }).HoverAsync();
         await page.Locator(".map-task[data-same]").Filter(new() { HasText = "shop_cache.2" }).WaitForAsync();
@@ -248,10 +248,18 @@ public sealed class PageTests
         await browser.OpenAsync("services/shop_report");
         await page.GetByText("No data yet").First.WaitForAsync();
 
-        await browser.OpenAsync("stacks/shop");
-        foreach (var name in (string[])["shop_default", "shop_data"])
-            await page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true }).ScrollIntoViewIfNeededAsync();
-        await browser.SaveScreenshotAsync("busy-stack-end");
+        foreach (
+            var (tab, text) in new[]
+            {
+                ("settings", "shop_default"),
+                ("data", "shop_data"),
+                ("domains", "shop.example.com"),
+            }
+        )
+        {
+            await browser.OpenAsync($"stacks/shop?tab={tab}");
+            await page.Locator(".rows, tbody").GetByText(text).First.WaitForAsync();
+        }
 
         await InspectPagesAsync(
             "busy",
@@ -259,9 +267,10 @@ public sealed class PageTests
                 .. Lists,
                 "stacks/shop",
                 "stacks/shop?tab=logs",
-                "stacks/shop?tab=history",
-                "stacks/shop?tab=deployments",
-                "stacks/shop?tab=events",
+                "stacks/shop?tab=releases",
+                "stacks/shop?tab=domains",
+                "stacks/shop?tab=data",
+                "stacks/shop?tab=settings",
                 "map?by=cpu",
                 "nowhere",
                 "services/shop_web",
@@ -329,7 +338,6 @@ public sealed class PageTests
         foreach (
             var (path, subject) in new[]
             {
-                ("stacks", "stack"),
                 ("services", "service"),
                 ("deployments", "deployment"),
                 ("jobs", "job"),
@@ -387,12 +395,13 @@ public sealed class PageTests
         }
 
         await browser.SaveScreenshotAsync("busy-inspect");
-        foreach (var path in (string[])["", "services/shop_web", "nodes/m1"])
+
+        // A chart shows the value under the pointer, and otherwise the newest one.
+        await page.Mouse.MoveAsync(0, 0);
+        foreach (var path in (string[])["nodes", "stacks/shop", "services/shop_web", "nodes/m1"])
         {
             await browser.OpenAsync(path);
-            await page.Locator("h1")
-                .Filter(new() { HasText = path.Length == 0 ? "Overview" : path.Split('_', '/')[^1] })
-                .WaitForAsync();
+            await page.Locator("h1").Filter(new() { HasText = path.Split('_', '/')[^1] }).WaitForAsync();
             await page.Locator(".meter")
                 .Filter(new() { HasTextRegex = new(@"Memory\s*[1-9][0-9.]*[KMG]iB") })
                 .WaitForAsync();
@@ -412,10 +421,10 @@ public sealed class PageTests
                 .WaitForAsync();
         }
 
-        // On a phone, the navigation bar has room for four pages.
+        // On a phone, the menu is a bar at the bottom.
         var window = page.ViewportSize!;
         await page.SetViewportSizeAsync(390, window.Height);
-        await page.GetByRole(AriaRole.Button, new() { Name = "More", Exact = true }).ClickAsync();
+        await page.Locator(".rail-link").GetByText("Stacks").ClickAsync();
         await page.GetByRole(AriaRole.Link, new() { Name = "Jobs", Exact = true }).ClickAsync();
         await browser.RowAsync("shop_report");
         await page.SetViewportSizeAsync(window.Width, window.Height);

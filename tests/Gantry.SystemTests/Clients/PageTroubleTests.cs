@@ -242,7 +242,8 @@ public sealed class PageTroubleTests
         await PressAsync(page.GetByRole(AriaRole.Button, new() { Name = "Deploy 1 change", Disabled = false }));
         await page.Locator(".head .state").GetByText("succeeded", new() { Exact = true }).WaitForAsync();
 
-        await PressAsync(Link("Services"));
+        await PressAsync(Link("Stacks"));
+        await PressAsync(page.Locator(".section-tabs a[href=services]"));
         await PressAsync(page.Locator("main a[href='services/shop_web']"));
         await PressAsync(Button("One replica of web more"));
         await page.GetByText("2 / 2").WaitForAsync();
@@ -260,13 +261,14 @@ public sealed class PageTroubleTests
         await TabToAsync(Link("Stacks"), "Shift+Tab");
         await PressAsync(Link("Stacks"));
         await PressAsync(page.Locator("main a[href='stacks/shop']"));
+        await PressAsync(page.Locator("main a[href$='tab=settings']"));
         await PressAsync(Button("Remove"));
         await page.Locator("[role=dialog]:focus-within").WaitForAsync();
         await keys.PressAsync("Escape");
         await page.GetByRole(AriaRole.Dialog).WaitForAsync(new() { State = WaitForSelectorState.Detached });
         await PressAsync(Button("Remove"));
         await PressAsync(page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Remove" }));
-        await PressAsync(Link("Overview"));
+        await PressAsync(Link("Stacks"));
         await page.GetByText("Nothing runs here yet").WaitForAsync();
         await PressAsync(Button("Log out"));
         await page.GetByRole(AriaRole.Heading, new() { Name = "Log in to Gantry" }).WaitForAsync();

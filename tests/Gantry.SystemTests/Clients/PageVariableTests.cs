@@ -30,6 +30,7 @@ public sealed class PageVariableTests
         await page.GetByLabel("Show LEVEL").ClickAsync();
         await page.GetByText("debug").WaitForAsync();
         Assert.Empty(await browser.InspectAsync("variables"));
+        await browser.OpenAsync("stacks/shop?tab=settings");
         await ConfirmAsync("Take down");
         await page.GetByRole(AriaRole.Button, new() { Name = "Start", Exact = true }).WaitForAsync();
 

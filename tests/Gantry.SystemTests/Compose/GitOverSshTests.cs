@@ -46,7 +46,7 @@ public sealed class GitOverSshTests
         await using var browser = await PageBrowser.StartAsync(lab.Switch.Neighbour, ct);
         await browser.VisitAsync(server, ct);
         await browser.CreateUserAsync();
-        await browser.OpenAsync("stacks/shop");
+        await browser.OpenAsync("stacks/shop?tab=settings");
         await browser.Page.GetByRole(AriaRole.Button, new() { Name = "Resume following" }).ClickAsync();
         await browser.Page.GetByText("host key is not the pinned one").First.WaitForAsync();
         Assert.Empty(await browser.InspectAsync("source"));

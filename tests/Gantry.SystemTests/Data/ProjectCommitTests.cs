@@ -101,7 +101,7 @@ public sealed class ProjectCommitTests
         await using var browser = await PageBrowser.StartAsync(cluster.Lab.Switch.Neighbour, ct);
         await browser.VisitAsync(cluster.Server, ct);
         await browser.CreateUserAsync();
-        await browser.OpenAsync("stacks/shop");
+        await browser.OpenAsync("stacks/shop?tab=settings");
         await browser.Page.GetByRole(AriaRole.Button, new() { Name = "Deploy newest commit" }).ClickAsync();
         await browser.Page.GetByText("./redis/redis.conf is data").ClickAsync();
         await browser.Page.GetByRole(AriaRole.Button, new() { Name = "Continue" }).ClickAsync();

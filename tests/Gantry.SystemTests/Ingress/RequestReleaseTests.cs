@@ -72,6 +72,8 @@ public sealed class RequestReleaseTests
         );
         Assert.Matches(@"answering +[\d.]+ +[\d.]+% +[\d.]+m?s / ", await RunAsync("gantry ingress routes"));
 
+        Assert.Matches(@"Requests: [\d.]+/s in the last minute, [\d.]+% errors", await RunAsync("gantry status shop"));
+
         await StudyAsync(cluster);
 
         await RunAsync("sed -i 's/5%, watch: 8s/off/' compose.yaml; commit failing; gantry source sync shop");
@@ -96,6 +98,14 @@ public sealed class RequestReleaseTests
         await using var browser = await PageBrowser.StartAsync(cluster.Lab.Switch.Neighbour, Ct);
         await browser.VisitAsync(cluster.Server, Ct);
         await browser.CreateUserAsync();
+
+        // build/screenshot.sh takes the pictures of the README from here.
+        await browser.RowAsync("shop", "https://", "/s", "% errors");
+        Assert.Empty(await browser.InspectAsync("home"));
+        await browser.OpenAsync("stacks/shop");
+        await browser.Page.GetByRole(AriaRole.Img, new() { Name = "Requests over the last hour" }).WaitForAsync();
+        Assert.Empty(await browser.InspectAsync("stack"));
+
         await browser.OpenAsync("services/shop_app");
         var chart = browser.Page.Locator(".meter", new() { HasText = "Errors" });
         await chart.Locator(".mark.restart").First.WaitForAsync(new() { State = WaitForSelectorState.Attached });
@@ -107,7 +117,6 @@ public sealed class RequestReleaseTests
         }
 
         Assert.Matches(@"· [1-9][\d.]*%", string.Join(' ', values));
-        // build/screenshot.sh takes the picture of the README from here.
         Assert.Empty(await browser.InspectAsync("requests"));
 
         await browser.OpenAsync("events");

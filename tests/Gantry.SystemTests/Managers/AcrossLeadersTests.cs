@@ -30,7 +30,7 @@ public sealed class AcrossLeadersTests
         await browser.Page.GetByLabel("User name").FillAsync("ana");
         await browser.Page.GetByLabel("Password").FillAsync(PageBrowser.Password);
         await browser.Page.GetByLabel("Password").PressAsync("Enter");
-        await browser.Page.GetByRole(AriaRole.Heading, new() { Name = "Overview" }).WaitForAsync();
+        await browser.Page.GetByRole(AriaRole.Heading, new() { Name = "Stacks" }).WaitForAsync();
         await browser.OpenAsync("managers");
 
         await ClickAsync("Promote m3");

@@ -30,7 +30,8 @@ internal sealed class PageBrowser : IAsyncDisposable
     private const string Settled = """
         () => {
             const isDark = getComputedStyle(document.documentElement).getPropertyValue('--mud-native-html-color-scheme').trim() === 'dark';
-            return isDark === matchMedia('(prefers-color-scheme: dark)').matches
+            const hasTheme = !document.querySelector('.login');
+            return (!hasTheme || isDark === matchMedia('(prefers-color-scheme: dark)').matches)
                 && !document.querySelector('[aria-busy=true]')
                 && document.getAnimations().every(a => a.playState === 'finished' || a.effect.getComputedTiming().iterations === Infinity);
         }
@@ -179,7 +180,7 @@ internal sealed class PageBrowser : IAsyncDisposable
         await Page.GetByLabel("User name").FillAsync("ana");
         await Page.GetByLabel("Password").FillAsync(Password);
         await Page.GetByRole(AriaRole.Button, new() { Name = "Create and log in" }).ClickAsync();
-        await Page.GetByRole(AriaRole.Heading, new() { Name = "Overview" }).WaitForAsync();
+        await Page.GetByRole(AriaRole.Heading, new() { Name = "Stacks" }).WaitForAsync();
     }
 
     /// <returns>A new browser window of the same user, which has loaded nothing yet.</returns>
