@@ -199,7 +199,12 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
             ct.ThrowIfCancellationRequested();
             var offset = block.Range.Offset;
             if (!hashes.ContainsKey(offset))
-                hashes[offset] = SendBlock(writer, content, block, sent?.TryGetValue(offset, out var old) is true ? old : null);
+                hashes[offset] = SendBlock(
+                    writer,
+                    content,
+                    block,
+                    sent?.TryGetValue(offset, out var old) is true ? old : null
+                );
         }
 
         foreach (
@@ -228,7 +233,11 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
             return [];
 
         var perCore = (blocks.Count / Environment.ProcessorCount) + 1;
-        var comparisons = blocks.Chunk(perCore).Select(part => Task.Factory.StartNew(() => Compare(part), ct, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+        var comparisons = blocks
+            .Chunk(perCore)
+            .Select(part =>
+                Task.Factory.StartNew(() => Compare(part), ct, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+            );
         var unchanged = Task.WhenAll(comparisons).GetAwaiter().GetResult();
         return unchanged.SelectMany(offsets => offsets).ToDictionary(offset => offset, offset => sent[offset]);
 
@@ -236,7 +245,9 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
         {
             var buffer = new byte[BlockBytes];
             var same = part.TakeWhile(_ => !ct.IsCancellationRequested)
-                .Where(block => sent.TryGetValue(block.Range.Offset, out var hash) && hash == block.Read(content, buffer));
+                .Where(block =>
+                    sent.TryGetValue(block.Range.Offset, out var hash) && hash == block.Read(content, buffer)
+                );
             return [.. same.Select(block => block.Range.Offset)];
         }
     }
