@@ -67,6 +67,7 @@ public sealed class SimulationTests
     [InlineData("Switch Volume, Switch Folder, RenameProject, Respell")]
     [InlineData("Switch Volume, Switch Bound, RenameProject, Respell")]
     [InlineData("Switch Project, Switch Unnamed")]
+    [InlineData("Switch Folder, RemoveAndSwitch Volume, RestoreAndFailOver, Switch Folder")]
     [InlineData("Switch Unnamed, FailUpgrade, Switch OtherFolder")]
     [InlineData("Switch Unnamed, Force Folder, RemoveAndSwitch Volume")]
     [InlineData("Switch Bound, RemoveAndSwitch Volume, RestoreAndFailOver, Switch Bound")]

@@ -151,10 +151,19 @@ internal static class StorageChangeFinder
     // Only the service itself can have made a volume that is named after its slot.
     private static bool HasMounted(Snapshot state, Service service, Mount mount) =>
         mount.Source!.StartsWith($"{service.FullName}.", StringComparison.Ordinal)
+        || GetFolders(state, service).Any(folder => folder.Path == mount.Source)
         || state
             .GetRevisions(service.Id)
             .SelectMany(revision => revision.Container.Mounts)
             .Any(old => old.Source == mount.Source);
+
+    // With its first host folder, a service takes over those that an earlier one of its name has left.
+    private static IEnumerable<HostFolder> GetFolders(Snapshot state, Service service) =>
+        service.HostFolders
+        ?? state
+            .Nodes.SelectMany(node => node.RetainedFolders ?? [])
+            .Where(entry => (entry.Stack, entry.Service) == (service.Stack, service.Name))
+            .Select(entry => entry.Folder);
 
     /// <summary>Returns the <see cref="StorageChange.NextNodes"/>. Storage that the service has used before takes it back to its node.</summary>
     private static IReadOnlyList<string>? FindHomes(
@@ -165,7 +174,7 @@ internal static class StorageChangeFinder
         StorageChange change
     )
     {
-        var folders = (service.HostFolders ?? [])
+        var folders = GetFolders(state, service)
             .Where(folder => folder.Path == replacement.Source && folder.LeftAt is null)
             .Where(folder => !HostFolderRules.IsReleased(state, next, folder))
             .Select(folder => folder.Node);
