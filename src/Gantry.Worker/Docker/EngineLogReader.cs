@@ -46,6 +46,13 @@ internal sealed class EngineLogReader(
             await ReportRotationAsync(options, ct);
         }
 
+        // When the container exits, engine 20.10 may end a follower's stream before its last lines.
+        if (options.Follow && _newest != default)
+        {
+            end = await FindFirstTimeAsync(tail: 1, ct) ?? end;
+            options = options with { Tail = null };
+        }
+
         if (end is not { } last)
             return;
 
