@@ -21,4 +21,7 @@ public sealed record HostFolder(string Path, int Slot, NodeId Node, string NodeN
 }
 
 /// <summary>The folder of a removed service. A new service of that name continues with it.</summary>
-public sealed record RetainedHostFolder(string Stack, string Service, HostFolder Folder);
+public sealed record RetainedHostFolder(string Stack, string Service, HostFolder Folder)
+{
+    public bool WasLeftBy(Service service) => (Stack, Service) == (service.Stack, service.Name);
+}

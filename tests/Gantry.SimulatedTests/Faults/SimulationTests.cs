@@ -71,6 +71,10 @@ public sealed class SimulationTests
     [InlineData("Switch Unnamed, FailUpgrade, Switch OtherFolder")]
     [InlineData("Switch Unnamed, Force Folder, RemoveAndSwitch Volume")]
     [InlineData("Switch Bound, RemoveAndSwitch Volume, RestoreAndFailOver, Switch Bound")]
+    [InlineData("Switch Folder, RemoveAndSwitch Volume, RestoreAndFailOver, RecreateWithoutVolumes, Switch Folder")]
+    [InlineData("Switch Folder, Force Volume, RestoreAndFailOver, Force Bound, RemoveAndSwitch Folder")]
+    [InlineData("Switch Folder, Force Volume, RestoreAndFailOver, Force Bound, Switch Folder")]
+    [InlineData("Switch Bound, Force Volume, RestoreAndFailOver, Force Folder, Switch Bound")]
     [InlineData("Switch Project, FailUpgrade, RenameProject, Switch Volume")]
     public async Task Fixed_lists_of_storage_steps_break_no_rule(string steps) =>
         Assert.Null(await StorageRun.FindViolationAsync(StorageStep.ParseList(steps)));

@@ -23,6 +23,7 @@ internal sealed partial class StorageRun
 
     private readonly TestCluster _cluster;
     private readonly SimulatedDatabase _database;
+    private readonly HashSet<string> _volumesMadeByHand = [];
     private StorageFile _file;
 
     private StorageRun(TestCluster cluster, Storage storage)
@@ -152,7 +153,16 @@ internal sealed partial class StorageRun
         var next = _file with { Storage = step.Storage, AdvisedVolume = null };
         if (next.HasSameFiles(_file))
         {
-            await DeployAsync(next);
+            // The same path on another node is another folder.
+            var isOnOtherNode = _cluster.Nodes.Any(node =>
+                node.GetPath(SimulatedDatabase.Folder) is var folder
+                && folder != source
+                && Directory.EnumerateFiles(folder).Any()
+            );
+            if (!isOnOtherNode || await TryDeployAsync(next) is not { } move)
+                await DeployAsync(next);
+            else
+                await DeployAsync(move.Contains("would start on node", StringComparison.Ordinal) ? _file : next);
             return Outcome.SameRows;
         }
 
@@ -187,7 +197,11 @@ internal sealed partial class StorageRun
         var node = _cluster[copy.Groups["node"].Value];
         var target = copy.Groups["target"].Value;
         if (!target.StartsWith('/'))
+        {
             await node.Engine.Volumes.CreateAsync(new(target), TestContext.Current.CancellationToken);
+            _volumesMadeByHand.Add(target);
+        }
+
         var folder = target.StartsWith('/') ? node.GetPath(target) : node.GetVolumePath(target, "");
         foreach (var file in Directory.GetFiles(source))
             File.Copy(file, Path.Join(folder, Path.GetFileName(file)));
@@ -244,7 +258,19 @@ internal sealed partial class StorageRun
         await RunAsync(removesVolumes ? "stack rm shop --volumes --yes" : "stack rm shop --yes");
         await _cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
 
-        if (removesVolumes && await TryDeployAsync(_file) is { } refusal)
+        var refusal = removesVolumes ? await TryDeployAsync(_file) : null;
+
+        // Gantry removes no volume that it has not created, so a stale copy of it may be left.
+        var reset = _volumesMadeByHand.Select(volume => $"volume reset {volume}");
+        if (reset.FirstOrDefault(command => refusal?.Contains(command, StringComparison.Ordinal) is true) is { } advice)
+        {
+            await RunAsync($"{advice} --yes");
+            await DeployAsync(_file);
+            await RunAsync("backup restore shop_db");
+            return;
+        }
+
+        if (refusal is not null)
             await RunAsync(
                 FindCommands(refusal).FirstOrDefault() ?? throw FailException.ForFailure($"Refused: {refusal}")
             );

@@ -94,10 +94,30 @@ internal static class StorageChangeFinder
             return null;
 
         change = change with { NextNodes = FindNextNodes(after.State, next, change.Nodes) };
-        if (GetMounts(next).Any(other => IsSamePlace(after.FindPlace(other), from)))
-            return LeavesNode(after.State, service, next, from) ? change with { To = from } : null;
+        if (GetMounts(next).FirstOrDefault(other => IsSamePlace(after.FindPlace(other), from)) is { } same)
+            return FindMove(after.State, service, mount, next, same, change);
 
         return FindTarget(after, service, mount, next, change);
+    }
+
+    /// <summary>Judges a mount whose place stays. A folder, and a volume that is bound to it, may each lead to a node of their own.</summary>
+    /// <returns>Null if the service stays with its files.</returns>
+    private static StorageChange? FindMove(
+        Snapshot state,
+        Service service,
+        Mount mount,
+        Service next,
+        Mount same,
+        StorageChange change
+    )
+    {
+        if (LeavesNode(state, service, next, change.From))
+            return change with { To = change.From };
+        var isSameMount = !service.IsRemoved && same.Source == mount.Source;
+        if (isSameMount || !StorageChange.IsFolder(change.From))
+            return null;
+        var homes = FindHomes(state, service, next, same, change);
+        return homes == change.NextNodes ? null : change with { To = change.From, NextNodes = homes, IsReturn = true };
     }
 
     /// <returns>The change with the storage that takes the mount's place; null if it is not judged by its files.</returns>
@@ -159,11 +179,7 @@ internal static class StorageChangeFinder
 
     // With its first host folder, a service takes over those that an earlier one of its name has left.
     private static IEnumerable<HostFolder> GetFolders(Snapshot state, Service service) =>
-        service.HostFolders
-        ?? state
-            .Nodes.SelectMany(node => node.RetainedFolders ?? [])
-            .Where(entry => (entry.Stack, entry.Service) == (service.Stack, service.Name))
-            .Select(entry => entry.Folder);
+        HostFolderRules.FindRetained(state, service) is [_, ..] retained ? retained : service.HostFolders ?? [];
 
     /// <summary>Returns the <see cref="StorageChange.NextNodes"/>. Storage that the service has used before takes it back to its node.</summary>
     private static IReadOnlyList<string>? FindHomes(
@@ -262,6 +278,9 @@ internal static class StorageChangeFinder
         var start = service.IsRemoved
             ? "To take it along,"
             : $"To take it along, run 'gantry service scale {service.FullName}=0', then";
+        if (change is { IsReturn: true, NextNodes: { } homes } && change.To == change.From)
+            return $"{next.FullName} would start on node {string.Join(", ", homes)}, whose folder {change.From} lacks what the service has written to that of node {string.Join(", ", change.Nodes)}. "
+                + "To keep the data, leave that mount as it is. To go on there, stop the service, and replace those files with a copy of the current ones.";
         if (change.To == change.From)
             return $"{next.FullName} would start on another node, without its data in folder {change.From} of node {string.Join(", ", change.Nodes)}. "
                 + $"{start} copy that folder to the new node, and deploy again.";

@@ -1,6 +1,7 @@
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 
@@ -35,17 +36,15 @@ internal static class HostFolderReconciler
 
     private static List<HostFolder> TakeRetained(Transaction tx, Service service)
     {
-        List<HostFolder> taken = [];
-        foreach (var node in tx.State.Nodes.Where(node => node.RetainedFolders?.Any(IsOwn) == true).ToList())
-        {
-            var retained = node.RetainedFolders!.ToLookup(IsOwn);
-            taken.AddRange(retained[true].Select(entry => entry.Folder));
-            tx.Put(node with { RetainedFolders = [.. retained[false]] });
-        }
-
+        var taken = HostFolderRules.FindRetained(tx.State, service);
+        foreach (var node in taken.Select(folder => folder.Node).Distinct().Select(tx.State.Find).OfType<Node>())
+            tx.Put(
+                node with
+                {
+                    RetainedFolders = [.. node.RetainedFolders!.Where(entry => !entry.WasLeftBy(service))],
+                }
+            );
         return taken;
-
-        bool IsOwn(RetainedHostFolder entry) => (entry.Stack, entry.Service) == (service.Stack, service.Name);
     }
 
     // The newest task of a slot may have failed beside an older one, which went on writing.

@@ -40,6 +40,15 @@ internal static partial class HostFolderRules
         where pin?.Node == node
         select (service, pin);
 
+    /// <summary>Returns the folders that an earlier service of this name has left, and that this one has not taken over yet.</summary>
+    public static List<HostFolder> FindRetained(Snapshot state, Service service) =>
+        [
+            .. state
+                .Nodes.SelectMany(node => node.RetainedFolders ?? [])
+                .Where(entry => entry.WasLeftBy(service))
+                .Select(entry => entry.Folder),
+        ];
+
     /// <summary>Returns the recorded folders that matter under the present spec of the service.</summary>
     public static IEnumerable<HostFolder> GetMounted(Snapshot state, Service service) =>
         (service.HostFolders ?? []).Where(folder =>
