@@ -54,6 +54,7 @@ internal sealed class IngressTrafficTracker
     }
 
     /// <summary>Returns the requests that were reported since the last call, by the full name of their service.</summary>
+    /// <remarks>A service that was reported without requests has an empty sample.</remarks>
     public Dictionary<string, RequestSample> TakeSamples()
     {
         lock (_lock)
@@ -98,16 +99,11 @@ internal sealed class IngressTrafficTracker
                     )
             ),
         ];
-        if (counts.Sum() is > 0 and var sum)
-            _unread[after.Service] = _unread
-                .GetValueOrDefault(after.Service, RequestSample.None)
-                .Add(
-                    RequestSample.None with
-                    {
-                        Failures = Math.Clamp(after.Failures - before.Failures, 0, sum),
-                        Buckets = counts,
-                    }
-                );
+        var sum = counts.Sum();
+        var unread = _unread.GetValueOrDefault(after.Service, RequestSample.None);
+        var failed = Math.Clamp(after.Failures - before.Failures, 0, sum);
+        _unread[after.Service] =
+            sum == 0 ? unread : unread.Add(RequestSample.None with { Failures = failed, Buckets = counts });
 
         // A histogram only accepts single values. The mean of a bucket lies in that bucket, and keeps the sum exact.
         var label = new KeyValuePair<string, object?>("service", after.Service);

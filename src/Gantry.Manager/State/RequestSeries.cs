@@ -9,7 +9,24 @@ internal sealed class RequestSeries
         .. ResourceUsageSeries.Resolutions.Select(level => (level.Step, level.Reach, new List<RequestSample>())),
     ];
 
-    public void Add(DateTimeOffset now, RequestSample sample)
+    private bool _wasBusy;
+
+    /// <param name="sample">Null if no ingress has reported on the service since the last call.</param>
+    public void Add(DateTimeOffset now, RequestSample? sample)
+    {
+        // Nodes report at the pace of the steps, so a step sometimes ends just before its report comes.
+        var isLate = sample is null && _wasBusy;
+        _wasBusy = sample?.Count.Requests > 0;
+        if (!isLate)
+            AddToLevels(now, sample ?? RequestSample.None);
+    }
+
+    public List<RequestSample> Read(DateTimeOffset now, TimeSpan last) =>
+        _levels
+            .FirstOrDefault(level => level.Reach >= last, _levels[^1])
+            .Samples.FindAll(sample => sample.At > now - last);
+
+    private void AddToLevels(DateTimeOffset now, RequestSample sample)
     {
         foreach (var (step, reach, samples) in _levels)
         {
@@ -26,9 +43,4 @@ internal sealed class RequestSeries
                 samples.Add(next);
         }
     }
-
-    public List<RequestSample> Read(DateTimeOffset now, TimeSpan last) =>
-        _levels
-            .FirstOrDefault(level => level.Reach >= last, _levels[^1])
-            .Samples.FindAll(sample => sample.At > now - last);
 }

@@ -105,8 +105,7 @@ internal sealed class ResourceUsageSeriesStore
     private void RecordRequests(Snapshot state, Dictionary<string, RequestSample> samples, DateTimeOffset now)
     {
         foreach (var service in state.Services.Where(service => service.FileSpec.Ingress.Count > 0))
-            GetOrAddSeries(_requests, service.Id)
-                .Add(now, samples.GetValueOrDefault(service.FullName, RequestSample.None));
+            GetOrAddSeries(_requests, service.Id).Add(now, samples.GetValueOrDefault(service.FullName));
         Forget(_requests, id => state.Find(id) is not { FileSpec.Ingress.Count: > 0 });
     }
 

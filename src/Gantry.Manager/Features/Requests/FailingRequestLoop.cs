@@ -42,8 +42,9 @@ internal sealed class FailingRequestLoop(
             );
         if (last is null)
             return "";
-        var minutes = Math.Max(0, (first.At - last.CreatedAt).TotalMinutes);
-        return $" The last release before the errors was deployment {last.Id.Value.Shown} by {last.CreatedBy}, {minutes:0} min earlier{(last.Message is null ? "." : $": {last.Message}")}";
+        var minutes = (first.At - last.CreatedAt).TotalMinutes;
+        var when = minutes < 1 ? "just before" : $"{minutes:0} min earlier";
+        return $" The last release before the errors was deployment {last.Id.Value.Shown} by {last.CreatedBy}, {when}{(last.Message is null ? "." : $": {last.Message}")}";
     }
 
     private static void Put(Transaction tx, ServiceId id, FailingRequests? failing, DateTimeOffset now)

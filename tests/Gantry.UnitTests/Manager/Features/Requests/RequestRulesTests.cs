@@ -118,6 +118,19 @@ public sealed class RequestRulesTests
         Assert.Equal("5 10% 7.8ms / 75ms", $"{point.FormatRate()} {point.FormatErrors()} {point.FormatLatency()}");
     }
 
+    [Fact]
+    public void A_late_report_does_not_show_as_a_step_without_requests()
+    {
+        var (series, now) = (new RequestSeries(), DateTimeOffset.UnixEpoch);
+        var busy = RequestSample.None with { Buckets = [50] };
+        foreach (var sample in (RequestSample?[])[busy, null, busy, RequestSample.None, busy, null, null])
+            series.Add(now += TimeSpan.FromSeconds(10), sample);
+
+        var rates = series.Read(now, TimeSpan.FromHours(1)).Select(sample => sample.ToPoint().RequestsPerSecond);
+
+        Assert.Equal([5, 5, 0, 5, 0], rates);
+    }
+
     /// <returns>The check after each second.</returns>
     private static List<RequestCheck> Judge(
         string phases,
