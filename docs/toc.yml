@@ -5,6 +5,7 @@
     - href: install.md
     - href: getting-started.md
     - href: first-stack.md
+    - href: web-ui.md
     - href: cluster.md
     - href: three-servers.md
     - href: from-compose.md

@@ -33,6 +33,9 @@ internal sealed class GitServer : IAsyncDisposable
     /// <summary>Whether it ignores the client's request for a newer protocol, as a stock SSH server does.</summary>
     public bool UsesFirstProtocol { get; set; }
 
+    /// <summary>The API for commit statuses; null if the server has none.</summary>
+    public CommitStatusApi? Api { get; set; }
+
     public int Requests => _requests;
 
     public string Authority => new Uri(_app.Urls.Single()).Authority;
@@ -100,6 +103,12 @@ internal sealed class GitServer : IAsyncDisposable
         if (Redirect is not null)
         {
             http.Response.Redirect($"{Redirect}{request.Path}{request.QueryString}");
+            return;
+        }
+
+        if (Api is not null && request.Path.StartsWithSegments("/api", StringComparison.Ordinal))
+        {
+            await Api.ServeAsync(http);
             return;
         }
 

@@ -11,6 +11,7 @@ internal static partial class RepeatedWarnings
     private static readonly HashSet<string> AlwaysShown =
     [
         WarningGroup.Dangers,
+        WarningGroup.ReplacedEdits,
         WarningGroup.Status,
         "certificate_failed",
         "cluster_copy",

@@ -28,6 +28,13 @@ public static class StackApi
     public static ApiRoute<ChangeVariablesRequest, StackChangeResponse> ChangeVariables =>
         new(HttpMethod.Post, "/v1/stacks/{name}/variables");
 
+    public static ApiRoute<StackEditRequest, StackChangeResponse> Edit =>
+        new(HttpMethod.Post, "/v1/stacks/{name}/edits");
+
+    public static ApiRoute<DomainReport> CheckDomains => new(HttpMethod.Get, "/v1/stacks/{name}/domains");
+    public static ApiRoute<VolumeDiskUsageResponse> MeasureVolumes =>
+        new(HttpMethod.Get, "/v1/stacks/{name}/volume-uses");
+
     public static ApiRoute<StackFiles> GetFiles => new(HttpMethod.Get, "/v1/stacks/{name}/files");
     public static ApiRoute<StackConfig> GetConfig => new(HttpMethod.Get, "/v1/stacks/{name}/config");
     public static ApiRoute<StackRevisionDifference> Diff => new(HttpMethod.Get, "/v1/stacks/{name}/diff");

@@ -9,5 +9,6 @@ internal static class SourceEventType
     public const string Removed = "source.removed";
     public const string Resumed = "source.resumed";
     public const string Set = "source.set";
+    public const string StatusFailed = "source.status_failed";
     public const string Waiting = "source.waiting";
 }

@@ -18,6 +18,9 @@ internal sealed record StackChangeReport(StackChangeOutcome Outcome, bool IsDryR
 
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
+    /// <inheritdoc cref="StackChangeResponse.Diff"/>
+    public string? Diff { get; init; }
+
     /// <summary>The deployment to follow; null when none is in progress.</summary>
     public DeploymentId? DeploymentId =>
         IsDryRun

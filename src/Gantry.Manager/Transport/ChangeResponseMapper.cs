@@ -56,6 +56,7 @@ internal static class ChangeResponseMapper
         )
         {
             Run = (report.Outcome as StackChangeOutcome.CommandStarted)?.Run,
+            Diff = report.Diff,
             WarningGroups = groups is [] ? null : groups,
             Dangers = report.Outcome.Dangers is [] ? null : report.Outcome.Dangers,
         };

@@ -184,6 +184,8 @@ namespace Gantry.Model.Api;
 [JsonSerializable(typeof(StackEnvironment))]
 [JsonSerializable(typeof(DeployInputs))]
 [JsonSerializable(typeof(ChangeVariablesRequest))]
+[JsonSerializable(typeof(StackEditRequest))]
+[JsonSerializable(typeof(DomainReport))]
 [JsonSerializable(typeof(StatusReport))]
 [JsonSerializable(typeof(StoredProjectTree))]
 [JsonSerializable(typeof(StoredRegistryLogin))]

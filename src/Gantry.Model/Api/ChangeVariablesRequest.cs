@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.Api;
 
 /// <summary>Body of <c>POST /v1/stacks/{name}/variables</c>.</summary>
@@ -6,4 +8,9 @@ namespace Gantry.Model.Api;
 public sealed record ChangeVariablesRequest(
     IReadOnlyDictionary<string, string>? Set = null,
     IReadOnlyList<string>? Remove = null
-);
+)
+{
+    /// <summary>The text of a <c>.env</c> file, whose variables are set too, except for <c>COMPOSE_*</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? EnvFile { get; init; }
+}

@@ -10,7 +10,15 @@ public sealed record DeployInputs(
     IReadOnlyList<DeployedBuild> Builds,
     IReadOnlyList<string> Architectures,
     bool? UsesIgnoredOverride
-);
+)
+{
+    /// <summary>The names of the variables that the last deploy had from the project's <c>.env</c>.</summary>
+    public IReadOnlyList<string> FileVariables
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+}
 
 /// <summary>The built image of a service's last version that has not failed.</summary>
 /// <param name="Image">Its name in the compose file.</param>

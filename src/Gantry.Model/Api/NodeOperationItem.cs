@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.NodeOperations;
 
 namespace Gantry.Model.Api;
@@ -26,7 +27,12 @@ public sealed record NodeOperationItem(
     DateTimeOffset? EndedAt,
     IReadOnlyList<string> Output,
     TransferProgress? Progress = null
-);
+)
+{
+    /// <summary>The stack whose data it moves, backs up or restores; null for other operations.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Stack { get; init; }
+}
 
 /// <summary>Body of <c>POST /v1/nodes/{node}/reboot</c>.</summary>
 /// <param name="Force">Reboots even if services stop meanwhile, because their volumes are on the node.</param>

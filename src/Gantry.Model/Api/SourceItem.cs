@@ -22,7 +22,14 @@ public sealed record SourceItem(
     string? Problem,
     IReadOnlyList<string> Warnings,
     string? Owner
-);
+)
+{
+    /// <summary>Whether it posts the status of each commit to the git server.</summary>
+    public bool PostsStatuses { get; init; }
+
+    /// <summary>Why the last status could not be posted; null if it was.</summary>
+    public string? StatusProblem { get; init; }
+}
 
 /// <summary>Body of <c>PUT /v1/stacks/{name}/source</c>.</summary>
 /// <param name="Credentials">Null keeps the stored ones if the URL is the same.</param>

@@ -22,6 +22,10 @@ public sealed record StackChangeResponse(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Danger>? Dangers { get; init; }
 
+    /// <summary>For a <see cref="StackEditRequest"/>: the changed file, as a unified diff. Null for other changes.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Diff { get; init; }
+
     /// <summary>The run of <see cref="DeployRequest.Run"/>; null for other changes.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobRun? Run { get; init; }

@@ -37,7 +37,12 @@ public sealed record ServiceStatus(
     string? BuiltImage,
     IReadOnlyList<string> Ports,
     IReadOnlyList<ServiceUrl> Urls
-);
+)
+{
+    /// <summary>When its volumes are backed up: a cron expression, or <c>off</c>. Null if it has none that it would save.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? BackupSchedule { get; init; }
+}
 
 /// <summary>Where the ingress serves a service.</summary>
 /// <param name="Hostname">Null for every host.</param>

@@ -5,5 +5,8 @@ namespace Gantry.Model.Sources;
 /// <param name="SshKey">A private key without a passphrase, in a format of OpenSSH.</param>
 public sealed record GitCredentials(string? Token = null, string? SshKey = null)
 {
+    /// <summary>A token that may post commit statuses. In a request, null keeps the stored one, and an empty one removes it.</summary>
+    public string? StatusToken { get; init; }
+
     public override string ToString() => "git credentials";
 }

@@ -57,6 +57,9 @@ public sealed record GitSource(string Stack, GitSettings Settings, byte[] Sealed
     /// <summary>Why the last poll failed; null if it did not.</summary>
     public SourceProblem? FetchFailure { get; init; }
 
+    /// <summary>Null unless it has a <see cref="GitCredentials.StatusToken"/>.</summary>
+    public CommitStatusReporting? Reporting { get; init; }
+
     /// <summary>Returns when the waiting commit is refused; null if none waits.</summary>
     public DateTimeOffset? FindDeadline() => Wait?.Since + (Settings.ImageTimeout ?? GitSettings.DefaultImageTimeout);
 

@@ -38,6 +38,10 @@ public sealed record Bundle(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? StoredVariables { get; init; }
 
+    /// <summary>What was changed in the cluster since a folder's deploy; null if nothing was. The server sets it, whatever a request says.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public FileEdits? Edits { get; init; }
+
     /// <summary>The <see cref="Variables"/> from the shell or <c>--env-file</c>. Only these take precedence over stored ones.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? OverridingVariables { get; init; }

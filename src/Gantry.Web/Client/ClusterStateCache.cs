@@ -113,6 +113,17 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
             || (stack is not null && currentUser.Stacks.TryGetValue(stack, out var here) && here >= role)
         );
 
+    /// <summary>Returns the update of a stack that is running, or else its last deploy or rollback; null if none is on record.</summary>
+    public Deployment? FindLastRelease(string stack) =>
+        Deployments
+            .Items.Where(deployment => deployment.Stack == stack)
+            .Where(deployment =>
+                deployment
+                    is { Kind: DeploymentTrigger.Deploy or DeploymentTrigger.Rollback }
+                        or { State: DeploymentState.Running, Kind: not DeploymentTrigger.Scale }
+            )
+            .MaxBy(deployment => deployment.CreatedAt);
+
     public void Start()
     {
         Changed += FollowRest;

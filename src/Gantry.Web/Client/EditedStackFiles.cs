@@ -8,12 +8,20 @@ namespace Gantry.Web.Client;
 /// <param name="Named">Files that the compose files refer to, such as those of configs, and <c>.env</c>.</param>
 public sealed partial record EditedStackFiles(IReadOnlyList<BundleFile> Compose, IReadOnlyList<BundleFile> Named)
 {
-    private const string EnvFile = ".env";
+    public const string EnvFile = ".env";
 
     public static EditedStackFiles New { get; } =
         new([new BundleFile("compose.yaml", ComposeStarterTemplate.All[0].Text)], []);
 
     public IEnumerable<BundleFile> All => Compose.Concat(Named);
+
+    /// <summary>The top-level <c>name</c> of the first compose file, if that is a plain word; otherwise null.</summary>
+    public string? ProjectName =>
+        ProjectNameRegex().Match(Compose[0].Content) is { Success: true } match ? match.Groups[1].Value : null;
+
+    /// <summary>Returns the path of a file in its project, or only its name if the deployer gave an absolute path.</summary>
+    public static string GetLabel(BundleFile file) =>
+        file.Path.StartsWith('/') ? Path.GetFileName(file.Path) : file.Path;
 
     public BundleFile? Find(string? path) => All.FirstOrDefault(f => f.Path == path);
 
@@ -47,4 +55,7 @@ public sealed partial record EditedStackFiles(IReadOnlyList<BundleFile> Compose,
 
     [GeneratedRegex(@"^(docker-)?compose(\.[^/]+)?\.ya?ml$")]
     private static partial Regex ComposeNameRegex();
+
+    [GeneratedRegex("""^name: +["']?([\w-]+)["']?\s""", RegexOptions.Multiline)]
+    private static partial Regex ProjectNameRegex();
 }

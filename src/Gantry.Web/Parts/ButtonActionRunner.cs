@@ -2,6 +2,7 @@ using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
+using Gantry.Model.Secrets;
 using Gantry.Web.Client;
 using MudBlazor;
 
@@ -101,6 +102,51 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
     public Task<bool> RunChangeAsync(string done, string command, ApiRequest<StackChangeResponse> change) =>
         RunAsync(done, command, () => ChangeAsync(change, command));
 
+    /// <summary>Shows the plan of a change, and deploys it if the user agrees.</summary>
+    /// <param name="command">The equivalent command; null for a change of a file.</param>
+    /// <param name="repository">Where the user must commit the change instead; null if it can be deployed from here.</param>
+    /// <inheritdoc cref="RunAsync" path="/returns"/>
+    /// <exception cref="ApiException">The dry run was refused.</exception>
+    public async Task<bool> ReviewAsync(
+        string title,
+        ApiRequest<StackChangeResponse> change,
+        string? command,
+        string? repository = null
+    )
+    {
+        const string DeployCommand = "gantry up";
+        var preview = await ChangeAsync(change.AsDryRun(), command ?? DeployCommand);
+        var dialog = await dialogs.ShowAsync<ReviewDialog>(
+            title,
+            new DialogParameters<ReviewDialog>
+            {
+                { d => d.Title, title },
+                { d => d.Change, preview },
+                { d => d.Command, command },
+                { d => d.Repository, repository },
+            },
+            new DialogOptions
+            {
+                MaxWidth = MaxWidth.Small,
+                FullWidth = true,
+                CloseOnEscapeKey = true,
+            }
+        );
+        return await dialog.Result is { Canceled: false }
+            && await RunChangeAsync(
+                $"Deploying {preview.Plan.Stack}.",
+                command ?? DeployCommand,
+                change.ExpectETag(preview.Plan.FromTag)
+            );
+    }
+
+    /// <summary>Runs <see cref="ReviewAsync"/> for a change of a stack's compose files.</summary>
+    public async Task<bool> EditAsync(string title, string stack, StackEditRequest edit)
+    {
+        var source = (await api.CallAsync(SourceApi.List)).Items.FirstOrDefault(source => source.Stack == stack);
+        return await ReviewAsync(title, StackApi.Edit.Bind(stack, edit), command: null, source?.Settings.Url);
+    }
+
     private async Task<bool> AskAsync(ConfirmationDialogContent confirmation)
     {
         var dialog = await dialogs.ShowAsync<ConfirmationDialog>(
@@ -123,6 +169,20 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
             $"Rolling {stack} back to revision {revision}.",
             $"gantry stack rollback {stack} {revision}{(runsJobs ? " --run-jobs" : "")}",
             StackApi.RollBack.Bind(stack).WithQuery("revision", revision).WithQuery("runJobs", runsJobs)
+        );
+
+    /// <summary>Deletes a secret or config, after the user has typed its name.</summary>
+    public Task RemoveSecretAsync(SecretKind kind, string name) =>
+        ConfirmAsync(
+            new(
+                $"Remove {name}?",
+                ["All versions are permanently deleted."],
+                "Remove",
+                $"gantry {SecretKindNames.Format(kind)} rm {name}",
+                name
+            ),
+            $"{name} is removed.",
+            () => api.SendAsync(SecretApi.Remove(kind).Bind(name))
         );
 
     /// <summary>Shows why a requested action was not performed.</summary>

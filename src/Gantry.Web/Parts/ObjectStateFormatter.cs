@@ -1,4 +1,5 @@
 using Gantry.Model.Api;
+using Gantry.Model.Deployments;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 
@@ -16,6 +17,10 @@ public static class ObjectStateFormatter
             { Availability: NodeAvailability.Pause } => "paused",
             _ => "ready",
         };
+
+    /// <summary>Returns <c>deploying</c> for a running deployment, because <c>running</c> reads as a success.</summary>
+    public static string FormatState(DeploymentState state) =>
+        state == DeploymentState.Running ? "deploying" : $"{state}".ToLowerInvariant();
 
     /// <returns>Why the task is in its state; empty if the state needs no explanation.</returns>
     public static string FormatReason(TaskItem task) =>

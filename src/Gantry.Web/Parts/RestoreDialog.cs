@@ -33,11 +33,11 @@ internal static class RestoreDialog
         [
             .. plan.Volumes.Select(volume => $"{volume.Name} on {volume.Node} gets the data of {volume.DataFrom:u}."),
             .. plan.Warnings,
-            "Any data that is replaced is kept as another volume.",
+            "Services stop while their data is replaced. That data stays with its volume as a kept copy.",
         ];
         return await actions.ConfirmAsync(
             new ConfirmationDialogContent($"{verb} {names}?", lines, verb, command),
-            "It has started. Its operation on the Provisioning page shows how it ends.",
+            "It has started. The stack's tab Data shows how it ends.",
             () => api.SendAsync(createRequest(plan))
         );
     }

@@ -60,6 +60,23 @@ function add(name, attributes) {
     return new Promise((loaded, failed) => Object.assign(element, { onload: loaded, onerror: failed }));
 }
 
+/** Shows the home page's stacks and their problems while the application loads, which takes seconds on a slow line. */
+async function listStacks(main) {
+    if (location.pathname !== '/') return;
+    const status = await fetch('v1/status').then(answer => answer.json()).catch(() => undefined);
+    if (!status?.stacks?.length) return;
+    const list = document.getElementById('first-list').content.firstElementChild.cloneNode(true);
+    const pattern = list.querySelector('tbody tr');
+    pattern.replaceWith(...status.stacks.map(({ stack, state }) => {
+        const row = pattern.cloneNode(true);
+        const problem = status.conditions.find(condition => (condition.stack ?? stack) === stack);
+        row.cells[0].textContent = stack;
+        row.cells[1].textContent = problem ? `${state}: ${problem.message}` : state;
+        return row;
+    }));
+    main.replaceChildren(list);
+}
+
 async function start() {
     // The application says so if the server does not answer.
     const asking = fetch('v1/me').catch(() => undefined);
@@ -68,6 +85,8 @@ async function start() {
     const caller = await asking;
     if (caller?.status === 401) await logIn(caller.headers.has('Gantry-First-User'));
 
+    // The application replaces this element, so a late answer changes nothing.
+    listStacks(document.querySelector('main'));
     await Promise.all([
         add('link', { rel: 'modulepreload', href: '_framework/dotnet.js' }),
         add('link', { rel: 'stylesheet', href: '_content/MudBlazor/MudBlazor.min.css' }),

@@ -1,9 +1,8 @@
 using Gantry.Cli.Output;
-using Gantry.Client;
 using Gantry.Client.Routes;
-using Gantry.Host.Streams;
 using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.Features.SingleSignOn;
+using Gantry.Model.Api;
 using Gantry.Nodes.Settings;
 using Gantry.SimulatedTests.Simulation;
 
@@ -89,19 +88,6 @@ public sealed class SharedOptionTests
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
     }
 
-    private static async Task<bool> HasSignOnAsync(TestCluster cluster, string name)
-    {
-        using var handler = new SocketsHttpHandler
-        {
-            UseProxy = false,
-            ConnectCallback = (_, ct) => SocketDialer.ConnectUnixAsync(cluster[name].Settings.SocketPath, ct),
-        };
-        using var http = new HttpClient(handler) { BaseAddress = new Uri("http://gantry") };
-        var methods = new GantryClient(http, cluster[name].Clock).CallAsync(
-            LoginApi.GetMethods,
-            TestContext.Current.CancellationToken
-        );
-        await cluster.AdvanceUntilAsync(() => methods.IsCompleted);
-        return (await methods).Sso;
-    }
+    private static async Task<bool> HasSignOnAsync(TestCluster cluster, string name) =>
+        (await cluster.CallAsync<LoginMethods>(LoginApi.GetMethods, cluster[name])).Sso;
 }

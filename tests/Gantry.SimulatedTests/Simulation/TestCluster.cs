@@ -5,6 +5,8 @@ using System.Text.RegularExpressions;
 using Gantry.Backup.Archive;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client;
+using Gantry.Host.Streams;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Nodes;
@@ -132,6 +134,21 @@ internal sealed partial class TestCluster : IAsyncDisposable
         if (result.ExitCode != ExitCode.Ok)
             Log("client", LogLevel.Information, result.Error, null);
         return result;
+    }
+
+    /// <summary>Sends a request that no command sends, as the administrator.</summary>
+    public async Task<T> CallAsync<T>(ApiRequest<T> request, TestNode? on = null)
+    {
+        var node = on ?? GetManager();
+        using var handler = new SocketsHttpHandler
+        {
+            UseProxy = false,
+            ConnectCallback = (_, ct) => SocketDialer.ConnectUnixAsync(node.Settings.SocketPath, ct),
+        };
+        using var http = new HttpClient(handler) { BaseAddress = new Uri("http://localhost") };
+        var response = new GantryClient(http, node.Clock).CallAsync(request, TestContext.Current.CancellationToken);
+        await AdvanceUntilAsync(() => response.IsCompleted);
+        return await response;
     }
 
     /// <summary>Saves the text as <c>compose.yaml</c>, deploys it, and waits for the outcome.</summary>

@@ -26,6 +26,22 @@ public sealed class DeployWarningTests
         );
     }
 
+    [Theory]
+    [InlineData("['8088:8000']", 8088, true)]
+    [InlineData("['8088:8000']", 8000, false)]
+    [InlineData("['8088:8000']", 9000, false)]
+    [InlineData("['8088:8000', '9000:8088']", 8088, false)]
+    public async Task A_route_to_the_port_on_the_node_gets_a_warning(string ports, int routePort, bool warns)
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var compose =
+            $"services: {{web: {{image: 'sim:runs', ports: {ports}, x-gantry: {{ingress: {{port: {routePort}}}}}}}}}";
+
+        var plan = await cluster.DeployAsync("shop", compose, "--plan");
+
+        Assert.Equal(warns, plan.Out.Contains("the port in the container: 8000", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_standby_is_said_to_be_useless_if_its_data_may_be_on_the_only_manager()
     {

@@ -9,7 +9,7 @@ public sealed class PageSourceTests
 {
     private const string Project = """
         mkdir app; echo 'Hello from git' >app/greeting
-        echo 'services: {web: {image: busybox:1.36, command: sleep 1d, stop_signal: SIGKILL, volumes: [./app:/app]}}' >compose.yaml
+        echo 'services: {web: {image: busybox:1.36, command: httpd -f -p 8080, stop_signal: SIGKILL, volumes: [./app:/app]}}' >compose.yaml
         git init -q; git add -A; git -c user.name=Ana -c user.email=ana@example.com commit -qm 'First version'
         """;
 
@@ -40,6 +40,20 @@ public sealed class PageSourceTests
         await browser.OpenAsync("stacks/shop?tab=settings");
         await page.GetByText("./app/uploads is data").WaitForAsync();
         Assert.Empty(await browser.InspectAsync("stack-from-git"));
+
+        await browser.OpenAsync("stacks/shop?tab=domains");
+        await page.GetByLabel("Domain", new() { Exact = true }).FillAsync("shop.example.com");
+        await page.GetByLabel("Port in the container").FillAsync("8080");
+        await ClickAsync("Review");
+        await page.GetByText("Commit these lines there").WaitForAsync();
+        var patch = await page.RunAndWaitForDownloadAsync(() => ClickAsync("Save as patch"));
+        await patch.SaveAsAsync($"{folder}/shop.patch");
+        await ClickAsync("Close");
+        await cluster.Server.RunScriptAsync(
+            $"cd {folder}; git apply shop.patch; git -c user.name=Ana -c user.email=ana@example.com commit -qam Domain; gantry source sync shop",
+            Ct
+        );
+        await browser.RowAsync("https://shop.example.com");
 
         await browser.OpenAsync("services/shop_web?tab=run");
         await page.GetByLabel("Command", new() { Exact = true }).FillAsync("sh -c 'cat /app/greeting'");

@@ -50,6 +50,12 @@ public sealed class TutorialTests : IAsyncDisposable
             $"curl -sS -D - -o /dev/null --cacert {root} --connect-to ::$THREE: https://shop.$DOMAIN 2>&1 || true";
         await WaitForAsync(headers, "x-config: 1");
 
+        await RunAsync("gantry source update shop --status-token-file ../token");
+        var status =
+            $"curl -sS --cacert {internet.CertificateFile} -H \"Authorization: token $(cat {_home.GetPath("token")})\" https://{LabInternet.Address}:3000/api/v1/repos/ana/shop/commits/main/status";
+        await WaitForAsync(status, "\"state\":\"success\"");
+        Assert.Contains("\"context\":\"gantry/shop\"", await RunAsync(status), StringComparison.Ordinal);
+
         // A second run changes nothing.
         var containers = ListContainers(lab);
         Assert.DoesNotMatch("copied|join ", await RunAsync(create.Split('\n')[0]));
@@ -70,6 +76,7 @@ public sealed class TutorialTests : IAsyncDisposable
         var mistake = Guide.ReadBlocks(Tutorial, "Push a mistake", "sh");
         await RunAsync(mistake[0]);
         await WaitForAsync(mistake[1], " failed ");
+        await WaitForAsync(status, "\"state\":\"failure\"");
         Assert.Contains("release_failed", await RunAsync("gantry conditions || true"), StringComparison.Ordinal);
         await orders.StopAsync();
         Assert.Equal("", orders.LastFailure);

@@ -35,7 +35,7 @@ public sealed class FaultsFirst : XunitTestFramework
             typeof(Managers.HighAvailabilityTests),
             typeof(Clients.MonitorStackTests),
             typeof(Compose.ShopImportTests),
-            typeof(Clients.PageActionTests),
+            typeof(Clients.PageClusterTests),
             typeof(Managers.MembershipTests),
             typeof(Clients.SingleSignOnTests),
             typeof(Clients.TranscriptTests),

@@ -180,7 +180,7 @@ internal sealed class PageBrowser : IAsyncDisposable
         await Page.GetByLabel("User name").FillAsync("ana");
         await Page.GetByLabel("Password").FillAsync(Password);
         await Page.GetByRole(AriaRole.Button, new() { Name = "Create and log in" }).ClickAsync();
-        await Page.GetByRole(AriaRole.Heading, new() { Name = "Stacks" }).WaitForAsync();
+        await Page.GetByRole(AriaRole.Button, new() { Name = "Log out" }).WaitForAsync();
     }
 
     /// <returns>A new browser window of the same user, which has loaded nothing yet.</returns>

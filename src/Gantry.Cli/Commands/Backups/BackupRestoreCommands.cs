@@ -36,7 +36,7 @@ internal static class BackupRestoreCommands
         var node = shared.CreateNodeFilter("Node to restore to (default: the one with the current data)");
         return new Command(
             "restore",
-            "Restore volumes from their backups. Their services restart, and the data that is replaced is kept as another volume"
+            "Restore volumes from their backups. Their services restart, and the data that is replaced becomes a kept copy"
         )
             .With(name, at, newName, path, node, shared.Common.Yes, shared.Common.DryRun, shared.Common.Detach)
             .WithAction(shared, (context, ct) =>

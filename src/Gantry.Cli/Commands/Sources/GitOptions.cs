@@ -39,6 +39,11 @@ internal sealed class GitOptions
         "Fingerprint of the host key of the SSH server",
         "SHA256:…"
     );
+    private readonly Option<string?> _statusToken = TextOption.Create(
+        "--status-token-file",
+        "File with a token to post the status of each commit to GitHub, GitLab, Gitea or Forgejo",
+        "FILE"
+    );
     private readonly Option<string[]> _allow = new("--allow")
     {
         Description =
@@ -56,7 +61,7 @@ internal sealed class GitOptions
     public Option[] All => [Url, .. Settings];
 
     /// <summary>The options that can be changed for a repository.</summary>
-    public Option[] Settings => [_ref, _interval, _imageTimeout, _token, _key, _hostKey, _allow];
+    public Option[] Settings => [_ref, _interval, _imageTimeout, _token, _key, _hostKey, _statusToken, _allow];
 
     /// <param name="settings">What the options of every deploy have set.</param>
     public async Task<PutSourceRequest> CreateRequestAsync(
@@ -82,19 +87,33 @@ internal sealed class GitOptions
     /// <summary>Returns the <see cref="Settings"/> that were given.</summary>
     public async Task<UpdateSourceRequest> CreateUpdateAsync(CommandContext context, CancellationToken ct)
     {
-        var credentials = new GitCredentials(await ReadAsync(_token), await ReadAsync(_key));
+        var credentials = new GitCredentials(await ReadAsync(_token), await ReadAsync(_key))
+        {
+            StatusToken = await ReadStatusTokenAsync(),
+        };
         return new UpdateSourceRequest
         {
             Ref = context.Get(_ref),
             Interval = ParseDuration(_interval),
             ImageTimeout = ParseDuration(_imageTimeout),
             AllowAdd = context.GetAll(_allow),
-            Credentials = credentials is { Token: null, SshKey: null } ? null : credentials,
+            Credentials = credentials == new GitCredentials() ? null : credentials,
             HostKey = context.Get(_hostKey),
         };
 
         TimeSpan? ParseDuration(Option<string?> option) =>
             context.Get(option) is { } text ? TimeOptionParser.Parse(option.Name, text) : null;
+
+        // An empty path turns the statuses off. An empty file is a mistake.
+        async Task<string?> ReadStatusTokenAsync()
+        {
+            if (context.Get(_statusToken) is "")
+                return "";
+            var token = await ReadAsync(_statusToken);
+            return token is ""
+                ? throw CliException.CreateUsageError($"The file of {_statusToken.Name} is empty.")
+                : token;
+        }
 
         async Task<string?> ReadAsync(Option<string?> file) =>
             context.Get(file) is { } path

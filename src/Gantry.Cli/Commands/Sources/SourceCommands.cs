@@ -93,7 +93,9 @@ internal static class SourceCommands
                 new("FETCHED", (source, cell) =>
                     source.FetchedAt is { } at ? AgeFormatter.FormatAgo(cell.Now, at) : ""
                 ),
-                new("PROBLEM", (source, cell) => cell.Truncate(source.Problem?.Split('\n')[0] ?? "", 80)),
+                new("PROBLEM", (source, cell) =>
+                    cell.Truncate(source.Problem?.Split('\n')[0] ?? source.StatusProblem ?? "", 80)
+                ),
                 new("SUBJECT", (source, cell) => cell.Truncate(source.Commit?.Subject ?? "", 60), IsWide: true),
             ],
             new Dictionary<string, FilterKeyDefinition<SourceItem>>

@@ -224,7 +224,7 @@ internal static class DeployCommand
             );
     }
 
-    /// <summary>Asks if the deploy removes a service, a volume, a route or a port, or replaces containers with a new warning.</summary>
+    /// <summary>Asks if the deploy removes a service, a volume, a route or a port, undoes a change from the web UI, or replaces containers with a new warning.</summary>
     /// <param name="knownWarnings">See <see cref="RememberedTarget.Warnings"/>.</param>
     /// <exception cref="CliException">It is refused for a danger, or there is no terminal to ask on.</exception>
     public static async Task<bool> ConfirmAsync(
@@ -238,14 +238,8 @@ internal static class DeployCommand
             throw ApiProblemTranslator.ToException(Danger.ToProblem(dangers));
 
         var plan = preview.Plan;
-        var removed = plan
-            .Services.Where(s => s.Kind == PlannedChangeType.Remove && !context.Get(context.Common.RemoveOrphans))
-            .Select(s => s.Service)
-            .Concat(plan.Volumes.Where(v => v.Kind == PlannedChangeType.Remove).Select(v => v.Name))
-            .Concat(plan.RemovedEndpoints ?? [])
-            .ToList();
         var question = $"Deploy {plan.Stack}?";
-        if (removed is [])
+        if (DescribeLoss(preview, context.Get(context.Common.RemoveOrphans)) is not { } summary)
         {
             var replaces = plan.Services.Any(s => s.Kind == PlannedChangeType.Replace);
             var hasNewWarning = RepeatedWarnings.Remove(preview.GetWarningGroups(), knownWarnings ?? []) is [_, ..];
@@ -253,7 +247,6 @@ internal static class DeployCommand
             return !asks || await ConfirmationPrompt.ConfirmAsync(context, preview, question, ct);
         }
 
-        var summary = $"This deploy removes {string.Join(", ", removed)}.";
         if (context.IsInteractive)
             return await ConfirmationPrompt.ConfirmAsync(context, preview, $"{summary} {question}", ct);
         throw CliException.CreateUsageError(
@@ -262,5 +255,22 @@ internal static class DeployCommand
                 ? "Confirm with --yes, or keep the services with --prune=false."
                 : "Confirm with --yes."
         );
+    }
+
+    /// <summary>Says what a deploy removes or undoes; null if nothing.</summary>
+    /// <param name="removesOrphans">The user has already agreed to the removal of services.</param>
+    private static string? DescribeLoss(StackChangeResponse preview, bool removesOrphans)
+    {
+        var plan = preview.Plan;
+        var removed = plan
+            .Services.Where(s => s.Kind == PlannedChangeType.Remove && !removesOrphans)
+            .Select(s => s.Service)
+            .Concat(plan.Volumes.Where(v => v.Kind == PlannedChangeType.Remove).Select(v => v.Name))
+            .Concat(plan.RemovedEndpoints ?? [])
+            .ToList();
+        var undone = preview.GetWarningGroups().FirstOrDefault(group => group.Kind == WarningGroup.ReplacedEdits);
+        if (removed is [])
+            return undone?.Messages[0];
+        return $"This deploy removes {string.Join(", ", removed)}. {undone?.Messages[0]}".TrimEnd();
     }
 }

@@ -4,10 +4,8 @@ using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
-using Gantry.Compose;
 using Gantry.Compose.Interpolation;
 using Gantry.Model.Api;
-using Gantry.Model.Stacks;
 
 namespace Gantry.Cli.Commands.Stacks;
 
@@ -122,28 +120,16 @@ internal static class EnvCommands
             {
                 var path = context.Get(file);
                 var text = Encoding.UTF8.GetString(await InputFile.ReadAsync(context, path, ct));
-                var parsed = DotenvParser.Parse(path, text, _ => null);
-                List<string> problems =
-                [
-                    .. parsed.Problems.Select(problem => problem.ToString()),
-                    .. parsed.CutValues.Select(cut => cut.Describe()),
-                ];
-                if (SopsFile.FindFormat(new BundleFile(path, text)) is not null)
-                    problems.Add("The file is encrypted. Decrypt it, and pass the result on standard input.");
-                if (problems is [_, ..])
+                var import = DotenvImport.Parse(path, text);
+                if (import.Problems is [_, ..])
                     throw new CliException(ExitCode.Validation, $"Cannot import {path}. Nothing was changed.")
                     {
-                        Details = problems,
+                        Details = [.. import.Problems],
                     };
 
-                var byScope = parsed.Values.ToLookup(variable =>
-                    variable.Key.StartsWith("COMPOSE_", StringComparison.Ordinal)
-                );
-                if (byScope[true].Any())
-                    context.Printer.WriteNote(
-                        $"These stay on this machine: {string.Join(", ", byScope[true].Select(variable => variable.Key))}"
-                    );
-                return new(byScope[false].ToDictionary());
+                if (import.LocalNames is [_, ..])
+                    context.Printer.WriteNote($"These stay on this machine: {string.Join(", ", import.LocalNames)}");
+                return new(import.Variables);
             }
         );
     }

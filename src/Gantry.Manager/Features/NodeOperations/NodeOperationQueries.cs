@@ -18,6 +18,13 @@ internal static class NodeOperationQueries
             return all.FindAll(operation => operation.Batch == all[^1].Batch);
         }
 
+        /// <summary>Returns the stack whose data an operation moves, backs up or restores; null if there is none.</summary>
+        /// <remarks>The subject of a move or failover ends with its volume.</remarks>
+        public string? FindStackName(NodeOperation operation) =>
+            operation.Type is NodeOperationType.MoveVolume or NodeOperationType.FailOverVolume
+                ? state.FindVolume(operation.Subject.Split('/')[^1])?.Stack
+                : operation.RepositoryStack;
+
         public NodeOperationItem ToItem(NodeOperation operation) =>
             new(
                 operation.Id,
@@ -39,6 +46,9 @@ internal static class NodeOperationQueries
                 operation.EndedAt,
                 operation.Output,
                 operation.IsActive ? operation.Progress : null
-            );
+            )
+            {
+                Stack = state.FindStackName(operation),
+            };
     }
 }

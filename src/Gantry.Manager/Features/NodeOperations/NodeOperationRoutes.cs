@@ -78,13 +78,7 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
 
     private static bool MaySee(Snapshot state, Caller caller, NodeOperation operation) =>
         caller.Access >= AccessLevel.Admin
-        || (operation.CopiesData && caller.GetAccessLevel(FindStack(state, operation)) >= AccessLevel.Operate);
-
-    // The subject of a move or failover ends with its volume.
-    private static string? FindStack(Snapshot state, NodeOperation operation) =>
-        operation.Type is NodeOperationType.MoveVolume or NodeOperationType.FailOverVolume
-            ? state.FindVolume(operation.Subject.Split('/')[^1])?.Stack
-            : operation.RepositoryStack;
+        || (operation.CopiesData && caller.GetAccessLevel(state.FindStackName(operation)) >= AccessLevel.Operate);
 
     private static WatchableList<NodeOperationItem> CreateList(Caller caller, int? batch) =>
         new(

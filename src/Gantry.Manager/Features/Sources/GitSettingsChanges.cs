@@ -42,6 +42,18 @@ internal static class GitSettingsChanges
             AllowRules = [.. (settings.AllowRules ?? []).Except(update.AllowRemove ?? []).Union(update.AllowAdd ?? [])],
         };
 
+    /// <summary>Replaces the credentials that were given, and keeps the others.</summary>
+    public static GitCredentials Apply(GitCredentials stored, GitCredentials? given)
+    {
+        if (given is null)
+            return stored;
+        var hasOnlyStatusToken = given is { Token: null, SshKey: null, StatusToken: not null };
+        return (hasOnlyStatusToken ? stored : given) with
+        {
+            StatusToken = Replace(stored.StatusToken, given.StatusToken),
+        };
+    }
+
     /// <summary>Whether the settings choose other files or services.</summary>
     public static bool HasNewSelection(GitSettings before, GitSettings after) =>
         Array.Exists(Selection, setting => setting.Format(before) != setting.Format(after));

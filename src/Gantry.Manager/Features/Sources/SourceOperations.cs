@@ -197,7 +197,10 @@ internal sealed partial class SourceOperations(
                 "The URL of the repository must have the form https://HOST/PATH, ssh://USER@HOST/PATH or USER@HOST:PATH, without a password. Pass a token with --git-token-file."
             );
         var isSameUrl = previous.Settings.Url == settings.Url;
-        var credentials = request.Credentials ?? (isSameUrl ? deployer.OpenCredentials(previous) : new());
+        var credentials = GitSettingsChanges.Apply(
+            isSameUrl ? deployer.OpenCredentials(previous) : new(),
+            request.Credentials
+        );
         if (
             (
                 StackAdmissionChecks.ValidateName(previous.Stack)
@@ -209,7 +212,7 @@ internal sealed partial class SourceOperations(
             throw ApiProblemFactory.CreateRefused(problem);
         if (takesOver)
             CheckAccess(store.Current, caller, settings, isSameUrl ? null : url);
-        var source = isSameUrl ? previous : previous with { HostKey = null, PinnedRef = null };
+        var source = isSameUrl ? previous : previous with { HostKey = null, PinnedRef = null, Reporting = null };
         return WithAuthor(source, caller, takesOver) with
         {
             Settings = settings,
@@ -218,7 +221,30 @@ internal sealed partial class SourceOperations(
             ),
             HostKey = await PinHostKeyAsync(url, request.HostKey, source.HostKey, ct),
             PinnedRef = previous.Settings.Ref == settings.Ref ? source.PinnedRef : null,
+            Reporting = await ConfigureReportingAsync(url, request.Credentials?.StatusToken, source.Reporting, ct),
         };
+    }
+
+    /// <param name="token">See <see cref="GitCredentials.StatusToken"/>.</param>
+    private async Task<CommitStatusReporting?> ConfigureReportingAsync(
+        GitUrl url,
+        string? token,
+        CommitStatusReporting? current,
+        CancellationToken ct
+    )
+    {
+        if (token is null or "")
+            return token is null ? current : null;
+        if (token.Length > MaxTextLength || token.AsSpan().ContainsAnyExceptInRange('!', '~'))
+            throw ApiProblemFactory.CreateRefused("The file with the status token must contain only that token.");
+        try
+        {
+            return await new CommitStatusClient(token, time).DetectAsync(url, ct);
+        }
+        catch (GitException ex)
+        {
+            throw ApiProblemFactory.CreateRefused(ex.Message);
+        }
     }
 
     private GitSource WithAuthor(GitSource source, Caller caller, bool takesOver)
@@ -259,6 +285,10 @@ internal sealed partial class SourceOperations(
             // Encrypted again, so that a rotation of the data key meanwhile cannot miss the value.
             SealedCredentials = cipher.Seal(cipher.Open(source.SealedCredentials)),
             HostKey = source.HostKey,
+            Reporting =
+                source.Reporting?.RepositoryUrl == current.Reporting?.RepositoryUrl
+                    ? current.Reporting
+                    : source.Reporting,
             Owner = source.Owner,
             IsOwnerRemoved = source.IsOwnerRemoved,
             SetBy = source.SetBy,

@@ -139,6 +139,10 @@ internal sealed class SourceRoutes(StateStore store, SourceOperations sources, S
                 : problem?.Split('\n')[0],
             source.Warnings ?? [],
             source.Owner
-        );
+        )
+        {
+            PostsStatuses = source.Reporting is not null,
+            StatusProblem = source.Reporting?.Problem,
+        };
     }
 }

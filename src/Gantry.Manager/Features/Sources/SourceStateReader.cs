@@ -17,6 +17,12 @@ internal static class SourceStateReader
         return source.IsPaused ? ("paused", source.PauseReason?.Message ?? found.Problem) : found;
     }
 
+    /// <summary>Returns the state of the last commit that was accepted.</summary>
+    public static (string State, string? Problem) ReadDeployed(Snapshot state, GitSource source) =>
+        state.FindStack(source.Stack) is { IsStopped: false } stack
+            ? ReadRelease(state, source, stack)
+            : ("held", null);
+
     /// <summary>Whether a user has changed, removed or rolled back a service of the newest revision.</summary>
     public static bool IsChangedByHand(Snapshot state, Stack stack) =>
         FindLastRelease(state, stack.Name) is { Kind: DeploymentTrigger.Rollback }
@@ -36,9 +42,7 @@ internal static class SourceStateReader
             return ("refused", refusal.Message);
         if (SourceConditions.FindWait(source) is { } wait)
             return ("waiting", wait.Message);
-        return state.FindStack(source.Stack) is { IsStopped: false } stack
-            ? ReadRelease(state, source, stack)
-            : ("held", null);
+        return ReadDeployed(state, source);
     }
 
     private static (string State, string? Problem) ReadRelease(Snapshot state, GitSource source, Stack stack)

@@ -15,5 +15,6 @@ internal static class SourcesFeature
             .AddSingleton<SourcePollLoop>()
             .AddSingleton<LeaderLoop>(provider => provider.GetRequiredService<SourcePollLoop>())
             .AddSingleton<LeaderLoop, ImageUpdateLoop>()
+            .AddSingleton<LeaderLoop, CommitStatusLoop>()
             .AddSingleton<IApiRoutes, SourceRoutes>();
 }

@@ -1,5 +1,6 @@
 using System.Collections.ObjectModel;
 using System.Text.RegularExpressions;
+using Gantry.Compose.Interpolation;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
@@ -25,6 +26,14 @@ internal sealed partial class ChangeVariablesOperation(
         CancellationToken ct
     )
     {
+        if (change.EnvFile is { } text)
+        {
+            var import = DotenvImport.Parse(".env", text);
+            if (import.Problems is [_, ..])
+                return executor.Refuse(StackChangeOutcome.Rejected.FromProblems([.. import.Problems]), call);
+            change = change with { Set = Apply(new(change.Set), import.Variables) };
+        }
+
         var state = executor.State;
         var before = cipher.OpenVariables(state, name);
         if ((StackAdmissionChecks.ValidateName(name) ?? Validate(change, before)) is { } invalid)
@@ -125,7 +134,10 @@ internal sealed partial class ChangeVariablesOperation(
             ct
         );
 
-    private static Dictionary<string, string> Apply(ChangeVariablesRequest change, Dictionary<string, string> before) =>
+    private static Dictionary<string, string> Apply(
+        ChangeVariablesRequest change,
+        IReadOnlyDictionary<string, string> before
+    ) =>
         (change.Set ?? before)
             .UnionBy(before, variable => variable.Key)
             .ExceptBy(change.Remove ?? [], variable => variable.Key)

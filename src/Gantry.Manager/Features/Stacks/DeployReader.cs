@@ -2,7 +2,6 @@ using Gantry.Compose.Projects;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Images;
-using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
@@ -25,16 +24,16 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
         if (problem is not null)
             return new StackChangeOutcome.Rejected(problem);
 
+        var last = OpenLastBundle(state, name);
         var deployed = request.KeepsFiles ? state.FindNewestRevision(name) : null;
         if (deployed is not null)
             request = request with
             {
-                Bundle = MergeBundles(request.Bundle, cipher.OpenBundle(deployed)),
+                Bundle = MergeBundles(request.Bundle, last ?? cipher.OpenBundle(deployed)),
                 Prune = request.Prune && deployed.Prune,
             };
 
-        var variables = cipher.OpenVariables(state, name);
-        var bundle = request.Bundle with { StoredVariables = variables.Count == 0 ? null : variables };
+        var bundle = WithStoredVariables(state, name, request.Bundle);
         request = request with { Bundle = changeBundle?.Invoke(bundle) ?? bundle };
         var outcome = UploadedComposeReader.Read(name, request.Bundle);
         if (outcome is ComposeReadOutcome.Invalid invalid)
@@ -42,7 +41,7 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
 
         var compose = (ComposeReadOutcome.ParsedCompose)outcome;
         var stack = addresses.Normalize(FileCommandStarter.Narrow(compose.Stack, request)) with { Name = name };
-        return new ParsedDeploy(
+        var parsed = new ParsedDeploy(
             deployed is null ? request : UploadedImageSelector.WithoutOutdatedImages(state, stack, request),
             compose with
             {
@@ -50,10 +49,36 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
             },
             deployed,
             state.GetEnvironment(name).Version
-        )
+        );
+        return CompareWithLastFiles(state, parsed, last);
+    }
+
+    /// <summary>Adds the variables and the changes from the web UI that a deploy would lose.</summary>
+    private static ParsedDeploy CompareWithLastFiles(Snapshot state, ParsedDeploy parsed, Bundle? last)
+    {
+        var (request, stack) = (parsed.Request, parsed.Compose.Stack);
+        var (edits, warning) = FileEditRules.Apply(state, stack, last, request);
+        var loss =
+            request.KeepsFiles || last is null ? null : LocalVariableRules.FindLoss(stack.Name, last, request.Bundle);
+        return parsed with
         {
-            Dangers = FindDangers(state, name, request),
+            Request = request with { Bundle = request.Bundle with { Edits = edits } },
+            Dangers = loss is null ? [] : [loss],
+            Notes = warning is null ? [] : [warning],
+            EndsEdits = last?.Edits is not null && edits is null,
         };
+    }
+
+    /// <returns>The files of the newest revision; null if the stack is new or was removed.</returns>
+    private Bundle? OpenLastBundle(Snapshot state, string stack) =>
+        state.FindStack(stack) is { IsRemoved: false } && state.FindNewestRevision(stack) is { } newest
+            ? cipher.OpenBundle(newest)
+            : null;
+
+    private Bundle WithStoredVariables(Snapshot state, string stack, Bundle bundle)
+    {
+        var variables = cipher.OpenVariables(state, stack);
+        return bundle with { StoredVariables = variables.Count == 0 ? null : variables };
     }
 
     public DeployInputs GetInputs(string stack)
@@ -75,9 +100,9 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
                 builds.Add(new DeployedBuild(service, spec.Container.Image, build.InputHash));
         }
 
+        var bundle = revision is null ? null : cipher.OpenBundle(revision);
         var hasOverride =
-            revision is not null
-            && cipher.OpenBundle(revision).ComposeFiles.Any(file => DefaultComposeFileNames.IsOverride(file.Path));
+            bundle is not null && bundle.ComposeFiles.Any(file => DefaultComposeFileNames.IsOverride(file.Path));
         return new DeployInputs(
             cipher.OpenVariables(state, stack),
             builds,
@@ -89,7 +114,12 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
                     .Distinct(),
             ],
             state.GetEnvironment(stack).UsesIgnoredOverride ?? (hasOverride ? true : null)
-        );
+        )
+        {
+            FileVariables = bundle is null
+                ? []
+                : [.. LocalVariableRules.ListSupplied(bundle).Order(StringComparer.Ordinal)],
+        };
     }
 
     /// <summary>Returns the deployed files of a stack, for editing.</summary>
@@ -104,15 +134,6 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
             bundle.ComposeFiles,
             [.. bundle.Files.Where(f => !f.IsBase64 && named.Contains(f.Path))]
         );
-    }
-
-    private List<SuspectedDanger> FindDangers(Snapshot state, string name, DeployRequest request)
-    {
-        var isDeployed = state.FindStack(name) is { IsRemoved: false };
-        if (request.KeepsFiles || !isDeployed || state.FindNewestRevision(name) is not { } last)
-            return [];
-        var loss = LocalVariableRules.FindLoss(name, cipher.OpenBundle(last), request.Bundle);
-        return loss is null ? [] : [loss];
     }
 
     private static string? ValidateRequest(DeployRequest request)

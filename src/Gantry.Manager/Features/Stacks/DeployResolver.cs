@@ -67,10 +67,12 @@ internal sealed class DeployResolver(
         var prepared = Prepare(stack, request, condition, call.Caller) with
         {
             VariablesVersion = deploy.VariablesVersion,
+            EndsEdits = deploy.EndsEdits,
             Images = found,
             Warnings = [new("image_lookup", found.Warnings), .. compose.Warnings, .. project.Warnings],
             Notes =
             [
+                .. deploy.Notes,
                 .. project.Notes,
                 .. SingleHostChecks.FindNotes(store.Current, stack, call.IsDryRun),
                 .. compose.Notices,

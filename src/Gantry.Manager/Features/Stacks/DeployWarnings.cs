@@ -41,6 +41,7 @@ internal static class DeployWarnings
             ),
             new("foreign_data", [.. StorageSharing.FindLeftoverWarnings(state, spec)]),
             new("not_saved", [.. MountCoverage.FindWarnings(state, spec)]),
+            new("route_port", [.. spec.Services.SelectMany(FindRoutesToPublishedPorts)]),
             new("ingress_port", [.. FindIngressPortWarnings(state, spec), .. FindBypassedRoutes(spec)]),
             new("open_port", [.. OpenDatabasePortFinder.FindWarnings(spec)]),
             new("standby_without_manager", [.. FindStandbyWarnings(after)]),
@@ -104,6 +105,14 @@ internal static class DeployWarnings
             foreach (var port in service.GetAllPorts().Where(port => port is { Protocol: "tcp", Published: 80 or 443 }))
                 yield return $"Service '{service.Name}' publishes port {port.Published}, so requests to that port bypass the ingress and the routes of this stack. Remove it from 'ports', unless the ingress has other ports.";
         }
+    }
+
+    private static IEnumerable<string> FindRoutesToPublishedPorts(ServiceSpec service)
+    {
+        var ports = service.GetAllPorts().Where(port => port.Protocol == "tcp").ToList();
+        var unknown = service.Ingress.Select(route => route.Port).Except(ports.Select(port => port.Target));
+        foreach (var port in ports.IntersectBy(unknown, port => port.Published).Where(port => port.Published > 0))
+            yield return $"A route of service '{service.Name}' leads to port {port.Published}, which is its port on the node. A route needs the port in the container: {port.Target}.";
     }
 
     private static IEnumerable<string> FindUnusedLimits(StackSpec stack)

@@ -18,4 +18,10 @@ internal sealed record ParsedDeploy(
 {
     /// <summary>The dangers that follow from the request alone.</summary>
     public IReadOnlyList<SuspectedDanger> Dangers { get; init; } = [];
+
+    /// <inheritdoc cref="PreparedStackDeployment.Notes"/>
+    public IReadOnlyList<WarningGroup> Notes { get; init; } = [];
+
+    /// <inheritdoc cref="PreparedStackDeployment.EndsEdits"/>
+    public bool EndsEdits { get; init; }
 }

@@ -77,6 +77,9 @@ internal sealed record PreparedStackDeployment(
     /// <summary>The project files that the request has brought, which a majority of the managers has.</summary>
     public IReadOnlyList<StoredProjectTree> Trees { get; init; } = [];
 
+    /// <summary>Whether it replaces files that have <see cref="Model.Stacks.Bundle.Edits"/>. It is then stored even if it changes no service.</summary>
+    public bool EndsEdits { get; init; }
+
     /// <inheritdoc cref="StackRevision.IsPartial"/>
     public bool IsPartial { get; init; }
 

@@ -5,7 +5,11 @@ using Gantry.Manager.Transport;
 namespace Gantry.Manager.Features.Stacks;
 
 /// <summary>The API routes for what the cluster keeps in place of a stack's local files.</summary>
-internal sealed class StackVariableRoutes(DeployReader reader, ChangeVariablesOperation changeVariables) : IApiRoutes
+internal sealed class StackVariableRoutes(
+    DeployReader reader,
+    ChangeVariablesOperation changeVariables,
+    EditStackOperation editStack
+) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
@@ -28,6 +32,20 @@ internal sealed class StackVariableRoutes(DeployReader reader, ChangeVariablesOp
                     request.Aborted
                 ),
             ApiRouteTable.CreationHeaders
+        );
+        routes.MapChange(
+            StackApi.Edit,
+            "Adds a domain or a secret to a service, or sets its backup schedule, in the stack's stored compose files, and deploys them. The response has the changed lines. For a stack from git, only a dry run is accepted.",
+            request =>
+                editStack.RunAsync(
+                    request.Http.GetRouteText("name"),
+                    request.ReadBody(),
+                    request.StackCondition,
+                    request.Context,
+                    request.Aborted
+                ),
+            ApiRouteTable.CreationHeaders,
+            ApiRouteTable.FilesQuery
         );
     }
 }

@@ -22,6 +22,7 @@ internal static class StacksFeature
             .AddSingleton<ComposeBundleSecretReader>()
             .AddSingleton<IStackDeployHook, CertificateRetryDeployHook>()
             .AddSingleton<ChangeVariablesOperation>()
+            .AddSingleton<EditStackOperation>()
             .AddSingleton<IApiRoutes, StackKeyRoutes>()
             .AddSingleton<IApiRoutes, StackVariableRoutes>()
             .AddSingleton<IApiRoutes, StackRoutes>();

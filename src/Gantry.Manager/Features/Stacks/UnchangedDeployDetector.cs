@@ -15,10 +15,7 @@ internal static class UnchangedDeployDetector
     public static bool IsSame(Snapshot state, Stack stack, PreparedStackDeployment request)
     {
         if (
-            stack.IsRemoved
-            || stack.IsStopped
-            || stack.Origin != request.Origin
-            || (request.Labels is { } labels && !labels.ToHashSet().SetEquals(stack.Labels))
+            ChangesStack(stack, request)
             || IsRolledBack(stack)
             || state.FindStackRevision(stack.Name, stack.Revision) is not { } deployed
         )
@@ -34,6 +31,13 @@ internal static class UnchangedDeployDetector
             && HasFittingScope(state, deployed, request)
             && AreAsDeployed(state, stack, request);
     }
+
+    private static bool ChangesStack(Stack stack, PreparedStackDeployment request) =>
+        stack.IsRemoved
+        || stack.IsStopped
+        || request.EndsEdits
+        || stack.Origin != request.Origin
+        || (request.Labels is { } labels && !labels.ToHashSet().SetEquals(stack.Labels));
 
     private static bool IsRolledBack(Stack stack) =>
         stack.Release is { Failure: not null } release && release.Revision == stack.Revision;

@@ -3,6 +3,7 @@ using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Certificates;
+using Gantry.Model.Ids;
 using Gantry.Model.Ingress;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
@@ -16,6 +17,7 @@ internal static class StackStatusMapper
         Snapshot state,
         Stack stack,
         IReadOnlyList<VolumeItem> volumes,
+        ILookup<ServiceId, string> backupSchedules,
         DateTimeOffset now
     )
     {
@@ -25,7 +27,14 @@ internal static class StackStatusMapper
         return new StackStatus(
             stack.Name,
             StackItemMapper.ToItem(state, stack).State,
-            [.. services.Select(service => ToStatus(state, service, now))],
+            [
+                .. services.Select(service =>
+                    ToStatus(state, service, now) with
+                    {
+                        BackupSchedule = backupSchedules[service.Id].FirstOrDefault(),
+                    }
+                ),
+            ],
             StackItemMapper.ListRevisions(state, stack.Name).FirstOrDefault(),
             volumes.SelectMany(volume => (DateTimeOffset?[])[volume.BackedUpAt, volume.DumpedAt]).Max(),
             [.. volumes.Where(volume => volume.LacksBackup).Select(volume => volume.Name)]

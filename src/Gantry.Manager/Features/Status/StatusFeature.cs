@@ -3,9 +3,9 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Manager.Features.Status;
 
-/// <summary>Registers the route of this folder.</summary>
+/// <summary>Registers the routes of this folder.</summary>
 internal static class StatusFeature
 {
     public static IServiceCollection AddStatus(this IServiceCollection services) =>
-        services.AddSingleton<IApiRoutes, StatusRoutes>();
+        services.AddSingleton<DomainChecker>().AddSingleton<IApiRoutes, StatusRoutes>();
 }

@@ -1,5 +1,6 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Conditions;
 using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.State;
@@ -8,15 +9,28 @@ using Gantry.Model.Api;
 
 namespace Gantry.Manager.Features.Status;
 
-/// <summary>The API route behind <c>gantry status</c>.</summary>
+/// <summary>The API routes behind <c>gantry status</c>, and the check of domains.</summary>
 internal sealed class StatusRoutes(
     StateStore store,
     ConditionReader conditions,
     NodeResourceUsageCache usages,
+    DomainChecker domains,
     TimeProvider time
 ) : IApiRoutes
 {
-    public void Map(ApiRouteTable routes) =>
+    public void Map(ApiRouteTable routes)
+    {
+        routes.MapRead(
+            StackApi.CheckDomains,
+            "Looks up whether the host names of a stack's routes point at the cluster.",
+            (http, ct) =>
+                domains.CheckAsync(
+                    store.Current,
+                    store.Current.ResolveStack(http.GetRouteText("name")).Name,
+                    http.Request.Host.Host,
+                    ct
+                )
+        );
         routes.MapStream(
             StackApi.GetStatus,
             new RouteMetadata(
@@ -31,15 +45,19 @@ internal sealed class StatusRoutes(
             },
             (http, _) => ApiRouteTable.WriteAsync(http, Read(store.Current, http.GetQueryText("stack"), http.Caller))
         );
+    }
 
     private StatusReport Read(Snapshot state, string? name, Caller caller)
     {
         var stacks = name is null ? state.Stacks.Where(stack => caller.CanSee(stack.Name)) : [state.ResolveStack(name)];
         var volumes = VolumeItemMapper.GetAll(state).ToLookup(volume => volume.Stack);
+        var backups = BackupPlan
+            .FindForServices(state, includesUnused: true)
+            .ToLookup(plan => plan.Service!.Id, plan => plan.Schedule);
         return new StatusReport(
             [
                 .. stacks.Select(stack =>
-                    StackStatusMapper.ToStatus(state, stack, [.. volumes[stack.Name]], time.GetUtcNow()) with
+                    StackStatusMapper.ToStatus(state, stack, [.. volumes[stack.Name]], backups, time.GetUtcNow()) with
                     {
                         Requests = SumRequests(state, stack.Name),
                     }

@@ -1,5 +1,7 @@
 using Gantry.Manager.NodeCalls;
+using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Volumes;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Volumes;
@@ -7,9 +9,28 @@ namespace Gantry.Manager.Features.Volumes;
 /// <summary>Asks all nodes for the disk usage of their volumes.</summary>
 internal sealed class VolumeDiskUsageCollector(NodeClient nodeClient)
 {
-    public async Task<VolumeDiskUsageResponse> ReadAsync(bool isMeasured, CancellationToken ct)
+    public Task<VolumeDiskUsageResponse> ReadAsync(bool isMeasured, CancellationToken ct) =>
+        CollectAsync(new NodeCommand.ListVolumes(isMeasured), ct);
+
+    /// <summary>Measures only the volumes of one stack, and those that its services use.</summary>
+    public Task<VolumeDiskUsageResponse> MeasureAsync(Snapshot state, string stack, CancellationToken ct)
     {
-        var results = await nodeClient.CallAllAsync(new NodeCommand.ListVolumes(isMeasured), ct);
+        var services = state.GetServices(stack).Select(service => service.FullName).ToList();
+        var volumes = VolumeItemMapper
+            .GetAll(state)
+            .Where(volume => volume.Stack == stack || volume.UsedBy.Intersect(services).Any());
+        return CollectAsync(
+            new NodeCommand.InspectVolumes([.. volumes.Select(volume => volume.Name)], IsMeasured: true),
+            ct
+        );
+    }
+
+    private async Task<VolumeDiskUsageResponse> CollectAsync(
+        NodeCommand<IReadOnlyList<VolumeDiskUsage>> command,
+        CancellationToken ct
+    )
+    {
+        var results = await nodeClient.CallAllAsync(command, ct);
         return new VolumeDiskUsageResponse(
             [
                 .. results

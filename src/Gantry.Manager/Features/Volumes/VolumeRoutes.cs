@@ -52,6 +52,12 @@ internal sealed class VolumeRoutes(
                 "If true, includes the sizes. Docker has to read all files in the volumes for this, which can take minutes."
             )
         );
+        routes.MapRead(
+            StackApi.MeasureVolumes,
+            "The size of each volume of a stack on each node. The nodes list all files of these volumes for it.",
+            (http, ct) =>
+                diskUsage.MeasureAsync(store.Current, store.Current.ResolveStack(http.GetRouteText("name")).Name, ct)
+        );
         routes.MapStream(
             VolumeApi.BackUp,
             new RouteMetadata(

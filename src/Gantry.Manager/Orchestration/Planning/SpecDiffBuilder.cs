@@ -174,6 +174,8 @@ internal static class SpecDiffBuilder
             return FormatValue(item);
         if (members["target"] is JsonValue target)
             return target.GetValueKind() == JsonValueKind.Number ? FormatPortName(members) : FormatMountName(members);
+        if (members["hosts"] is JsonArray { Count: > 0 } hosts)
+            return string.Join(',', hosts) + string.Join(',', members["paths"] as JsonArray ?? []);
         var name = NameMembers.Select(n => members[n]).FirstOrDefault(n => n is not null);
         return name?.ToString() ?? Truncate(members.ToJsonString());
     }

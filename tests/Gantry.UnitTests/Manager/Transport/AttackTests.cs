@@ -64,6 +64,7 @@ public sealed class AttackTests
         "POST /v1/services/{service}/ingress/remove",
         "POST /v1/services/{service}/ingress/resume",
         "POST /v1/services/{service}/ingress/update",
+        "POST /v1/stacks/{name}/edits",
         "POST /v1/stacks/{name}/source/sync",
         "POST /v1/swarms/{resource}/stacks",
         "POST /v1/unlock",
@@ -470,6 +471,26 @@ public sealed class AttackTests
         // Uploaded chunks and an early poll have no effect until a deploy, which records its event.
         Assert.Empty(
             silent.Except([.. NothingToDo, "POST /v1/stacks/{name}/chunks", "POST /v1/stacks/{name}/source/poll"])
+        );
+    }
+
+    /// <summary>S50: the stack of the test above follows a repository, so it refuses an edit.</summary>
+    [Fact]
+    public async Task An_edit_records_an_event_with_its_actor()
+    {
+        await using var rig = await DryRunTests.PrepareRigAsync();
+        (await rig.SendAsync(HttpMethod.Delete, "/v1/stacks/shop/source")).EnsureSuccessStatusCode().Dispose();
+        var before = rig.Store.Current.Revision;
+
+        using var response = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/stacks/shop/edits",
+            DryRunTests.Bodies["POST /v1/stacks/{name}/edits"]
+        );
+
+        response.EnsureSuccessStatusCode();
+        Assert.Contains(rig.Store.GetChangesAfter(before).SelectMany(s => s.Events), e =>
+            (e.Type, e.Actor, e.Address) == (EventType.StackDeployed, "ann", "local")
         );
     }
 

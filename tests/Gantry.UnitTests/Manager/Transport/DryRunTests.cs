@@ -38,6 +38,7 @@ public sealed partial class DryRunTests
         ["POST /v1/stacks/{name}/stop"] = "",
         ["POST /v1/stacks/{name}/down"] = "",
         ["POST /v1/stacks/{name}/start"] = "",
+        ["POST /v1/stacks/{name}/edits"] = """{"service":"web","domain":{"host":"new.example.com","port":80}}""",
         ["POST /v1/stacks/{name}/variables"] = """{"set":{"LEVEL":"debug"}}""",
         ["POST /v1/stacks/{name}/redeploy"] = "",
         ["POST /v1/stacks/{name}/rollback"] = "",

@@ -1,0 +1,68 @@
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Deployments;
+using Gantry.Model.Sources;
+
+namespace Gantry.Manager.Features.Sources;
+
+/// <summary>Decides which status a source must post next. Pure.</summary>
+internal static class CommitStatusRules
+{
+    /// <returns>The status of the source's commit first, then those of older commits that are still shown as pending; null if none is due.</returns>
+    public static CommitStatus? FindNext(Snapshot state, GitSource source)
+    {
+        if (source is not { Reporting: { } reporting, Commit.Id: var commit })
+            return null;
+        if (FindOutcome(state, source) is { } outcome && new CommitStatus(commit, outcome) != reporting.Posted)
+            return new(commit, outcome);
+        return (reporting.PendingCommits ?? [])
+            .Where(older => older != commit)
+            .Select(older => new CommitStatus(older, GetOwnOutcome(state, source.Stack, older)))
+            .FirstOrDefault(status => status.Outcome != CommitOutcome.Pending);
+    }
+
+    /// <summary>Returns the first URL of a stack that has a host name; null if there is none.</summary>
+    public static string? FindUrl(Snapshot state, string stack) =>
+        state
+            .GetServices(stack)
+            .SelectMany(service => service.Spec.Ingress)
+            .SelectMany(
+                route => route.ListAddresses().Where(address => address.Host is not (null or ['*', ..])),
+                (route, address) => new ServiceUrl(address.Host, address.Prefix, route.Tls).Format(server: "")
+            )
+            .FirstOrDefault();
+
+    /// <returns>Null if the posted status stays.</returns>
+    private static CommitOutcome? FindOutcome(Snapshot state, GitSource source)
+    {
+        if (source.Refusal is not null)
+            return CommitOutcome.Refused;
+        if (source.Wait is not null)
+            return CommitOutcome.Pending;
+        var last = SourceStateReader.FindLastRelease(state, source.Stack);
+        if (last is { Kind: DeploymentTrigger.Rollback })
+            return CommitOutcome.RolledBack;
+
+        return SourceStateReader.ReadDeployed(state, source).State switch
+        {
+            "current" => CommitOutcome.Deployed,
+            "failed" => CommitOutcome.Failed,
+            "outdated" => CommitOutcome.Pending,
+            "deploying" when last?.Commit is not null => CommitOutcome.Pending,
+            // A new image or a change by hand says nothing about the commit.
+            _ => HasFinalStatus(source) ? null : GetOwnOutcome(state, source.Stack, source.Commit!.Id),
+        };
+    }
+
+    private static bool HasFinalStatus(GitSource source) =>
+        source.Reporting?.Posted is { Outcome: not CommitOutcome.Pending } posted && posted.Commit == source.Commit?.Id;
+
+    private static CommitOutcome GetOwnOutcome(Snapshot state, string stack, string commit) =>
+        state.GetDeployments(stack).LastOrDefault(deployment => deployment.Commit == commit)?.State switch
+        {
+            DeploymentState.Running => CommitOutcome.Pending,
+            DeploymentState.Succeeded => CommitOutcome.Deployed,
+            DeploymentState.Failed => CommitOutcome.Failed,
+            DeploymentState.Superseded or DeploymentState.Unrecognized or null or _ => CommitOutcome.Skipped,
+        };
+}

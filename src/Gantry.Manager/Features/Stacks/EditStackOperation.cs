@@ -1,0 +1,70 @@
+using Gantry.Compose.Editing;
+using Gantry.Manager.Changes;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Sources;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Manager.Features.Stacks;
+
+/// <summary>Makes the change of a form in the stored compose files of a stack, and deploys them. See decision 0089.</summary>
+internal sealed class EditStackOperation(
+    ControlOperationExecutor executor,
+    DataKeyCipher cipher,
+    DeployStackOperation deploy
+)
+{
+    public async ValueTask<StackChangeReport> RunAsync(
+        string name,
+        StackEditRequest edit,
+        StackEtagPrecondition condition,
+        RequestContext call,
+        CancellationToken ct
+    )
+    {
+        var state = executor.State;
+        if (
+            state.FindStack(name) is not { IsRemoved: false } stack
+            || state.FindNewestRevision(name) is not { } revision
+        )
+            return executor.Refuse(NotFoundErrors.CreateForStack(name), call);
+        if (FindProblem(state, stack, call.IsDryRun) is { } problem)
+            return executor.Refuse(new StackChangeOutcome.Rejected(problem), call);
+
+        var variables = cipher.OpenVariables(state, name);
+        var result = ComposeFileEditor.Edit(
+            name,
+            cipher.OpenBundle(revision) with
+            {
+                StoredVariables = variables,
+            },
+            edit
+        );
+        if (result is not ComposeEditResult.Edited edited)
+            return executor.Refuse(
+                StackChangeOutcome.Rejected.FromProblems([.. ((ComposeEditResult.Refused)result).Reasons]),
+                call
+            );
+
+        var request = new DeployRequest(edited.Bundle, Message: edited.Description) { KeepsFiles = true };
+        var extension = new DeployExtension
+        {
+            BeforeCommit = context =>
+                context.Tx.State.FindStack(name)?.Revision == stack.Revision
+                    ? null
+                    : new StackChangeOutcome.Conflict($"Stack '{name}' was deployed meanwhile. Try again."),
+        };
+        var report = await deploy.RunAsync(name, request, condition, call, extension, ct);
+        return report with { Diff = edited.Diff };
+    }
+
+    private static string? FindProblem(Snapshot state, Stack stack, bool isDryRun)
+    {
+        if (stack.Origin.IsGenerated)
+            return $"Stack '{stack.Name}' has no compose file. Change it with 'gantry service update' or 'gantry ingress'.";
+        return !isDryRun && state.FindByName<GitSource>(stack.Name) is { } source
+            ? $"Stack '{stack.Name}' follows {source.Settings.Url}. Commit the change there; a dry run shows its lines."
+            : null;
+    }
+}
