@@ -3,7 +3,7 @@
 # Each commit, with the benchmarks and long runs whose targets refer to it.
 declare -A baseline_users=(
   [1dc70cc6]='backup|log-search|log-update|fifty-nodes|summary'
-  [a920529f]='growth|upgrade|database-upgrade|ingress|project|strangers|summary'
+  [a920529f]='growth|upgrade|database-upgrade|first-visit|ingress|project|strangers|summary'
 )
 
 # prepare_baseline [NAME...]: builds each commit once, if one of these needs it. That takes about ten minutes for each.
@@ -17,7 +17,7 @@ prepare_baseline() {
     rm -rf "$checkout"
     git clone --quiet --no-checkout . "$checkout"
     git -C "$checkout" checkout --quiet "$commit"
-    (cd "$checkout" && publish_binary "$BASELINE_FOLDER/$commit" "$own_arch" -p:BuildWebUi=false -p:RunAnalyzers=false)
+    (cd "$checkout" && publish_binary "$BASELINE_FOLDER/$commit" "$own_arch" -p:RunAnalyzers=false)
     rm -rf "$checkout"
   done
 }

@@ -56,6 +56,7 @@ Benchmark[] all =
     EndpointSpeed.Benchmark,
     RoutingRecoverySpeed.Benchmark,
     PageSpeed.Benchmark,
+    FirstVisitSpeed.Benchmark,
     TrafficSpeed.Vip,
     TrafficSpeed.Mesh,
 ];
