@@ -60,6 +60,7 @@ fetch_tools() (
   unpack_missing system "${system_tools[@]}"
   fetch_engine bookworm
   fetch_engine sid
+  fetch_builder_client
   fetch_conda_tools
   fetch_lego
   fetch_oidc_provider
@@ -82,6 +83,9 @@ fetch_fast_tools() {
 
 # fetch_engine bookworm|trixie|sid: Debian 12 has Docker Engine 20.10, Debian 13 has 26.1, and unstable has 28 or newer.
 fetch_engine() { [ -x "$cache/debian/engine-$1/usr/sbin/dockerd" ] || unpack_debian "$cache/debian/engine-$1" "$own_arch" "$1" docker.io containerd; }
+
+# For build/builder-image.sh. Debian 12 has no buildx.
+fetch_builder_client() { [ -x "$cache/debian/builder/usr/bin/docker" ] || unpack_debian "$cache/debian/builder" "$own_arch" trixie docker-cli docker-buildx; }
 
 # fetch_etcd amd64|arm64: Debian 12 has etcd 3.4, so this unpacks the package of Debian 13.
 fetch_etcd() { [ -x "$cache/debian/etcd-$1/usr/bin/etcd" ] || unpack_debian "$cache/debian/etcd-$1" "$1" trixie etcd-server; }

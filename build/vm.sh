@@ -6,7 +6,7 @@ vm_release=trixie
 vm_packages=(
   systemd-sysv dbus udev kmod linux-image-amd64 apparmor docker.io docker-cli
   nftables iptables iproute2 wireguard-tools ca-certificates tzdata libsqlite3-0
-  openssh-server nfs-kernel-server nfs-ganesha nfs-ganesha-vfs samba procps curl
+  openssh-server nfs-kernel-server nfs-ganesha nfs-ganesha-vfs samba procps curl git
 )
 
 test_vm() {

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
 using Gantry.Cli.Output;
+using Gantry.Compose.Projects;
 using Gantry.Host.Processes;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
@@ -42,7 +43,7 @@ internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
         // A migration has the build of its service.
         Dictionary<string, string> idsByBuild = [];
         Dictionary<string, string> ids = [];
-        foreach (var service in AddBases(SortByDependencies(stack.Services), services))
+        foreach (var service in BuildOrder.List(stack.Services, services))
         {
             var build = service.Build! with { Platforms = ChoosePlatforms(service, architecture) };
             var key = $"{service.Container.Image} {JsonWithoutDefaults.Write(build)}";
@@ -60,38 +61,6 @@ internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
         }
 
         return ids;
-    }
-
-    /// <summary>
-    /// Sorts services by their dependencies. Pure. Cycles were already rejected when the file was read.
-    /// </summary>
-    internal static IReadOnlyList<ServiceSpec> SortByDependencies(IReadOnlyList<ServiceSpec> services)
-    {
-        var left = services.Where(s => s.Build is not null).ToList();
-        var ordered = new List<ServiceSpec>();
-        while (
-            left.Find(s =>
-                !s.Build!.AdditionalContexts.Values.Select(BuildSpec.GetContextService)
-                    .Any(n => left.Exists(o => o.Name == n))
-            )
-                is { } next
-        )
-        {
-            left.Remove(next);
-            ordered.Add(next);
-        }
-
-        return ordered;
-    }
-
-    private static IEnumerable<ServiceSpec> AddBases(IReadOnlyList<ServiceSpec> sorted, IEnumerable<string> services)
-    {
-        var needed = services.ToHashSet();
-        foreach (var service in sorted.Reverse().Where(service => needed.Contains(service.Name)))
-            needed.UnionWith(
-                service.Build!.AdditionalContexts.Values.Select(BuildSpec.GetContextService).OfType<string>()
-            );
-        return sorted.Where(service => needed.Contains(service.Name));
     }
 
     // Docker's own platform is not named, because some base images carry none.

@@ -1,14 +1,16 @@
+using Gantry.Cli.Commands.Sources;
 using Gantry.Cli.Output;
 using Gantry.Client;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
+using Gantry.Model.Sources;
 
 namespace Gantry.Cli.Commands;
 
 /// <summary>Asks which side of a conflict in a writable relative mount is right. <c>--yes</c> is no answer.</summary>
 internal static class FileConflictPrompt
 {
-    /// <summary>Sends a change. In a terminal, it asks about each conflict, and sends the change again.</summary>
+    /// <summary>Sends a change. In a terminal, it asks about each conflict and a missing builder, and sends the change again.</summary>
     /// <exception cref="CliException">The change was refused.</exception>
     public static async Task<T> CallAsync<T>(
         CommandContext context,
@@ -23,6 +25,11 @@ internal static class FileConflictPrompt
             try
             {
                 return await context.Api.CallAsync(context.WithAnswers(change), timeout, ct);
+            }
+            catch (CliException ex) when (mayAsk && ex.Code == ClusterBuild.NoBuilderCode)
+            {
+                if (!await BuilderPrompt.TryLabelAsync(context, ct))
+                    throw;
             }
             catch (CliException ex) when (mayAsk && ex.FileConflicts is [var conflict, ..])
             {

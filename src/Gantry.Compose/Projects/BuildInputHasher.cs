@@ -23,6 +23,7 @@ public sealed class BuildInputHasher(string folder, string? root)
     public string Compute(BuildSpec build, IReadOnlySet<string> skipped, CancellationToken ct)
     {
         var dockerfile = GetFullPath(Path.Combine(build.Context, build.Dockerfile ?? "Dockerfile"));
+        var main = GetFullPath(build.Context);
         var contexts = build
             .AdditionalContexts.Values.Prepend(build.Context)
             .Select(GetFullPath)
@@ -30,16 +31,21 @@ public sealed class BuildInputHasher(string folder, string? root)
         return Hash([
             JsonWithoutDefaults.Write(build),
             IsOwnFile(dockerfile) ? HashFile(dockerfile) : "",
-            .. contexts.Select(context => HashContext(context, dockerfile, skipped, ct)),
+            .. contexts.Select(context => HashContext(context, context == main ? dockerfile : null, skipped, ct)),
         ]);
     }
 
     public string GetFullPath(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path, folder));
 
-    private string HashContext(string context, string dockerfile, IReadOnlySet<string> skipped, CancellationToken ct)
+    /// <param name="dockerfile">Null for an additional context, to which the ignore file of the Dockerfile does not apply.</param>
+    private string HashContext(string context, string? dockerfile, IReadOnlySet<string> skipped, CancellationToken ct)
     {
         Contexts++;
-        var ignoreFile = Array.Find([$"{dockerfile}.dockerignore", Path.Combine(context, ".dockerignore")], IsOwnFile);
+        var general = Path.Combine(context, ".dockerignore");
+        var ignoreFile = Array.Find<string>(
+            dockerfile is null ? [general] : [$"{dockerfile}.dockerignore", general],
+            IsOwnFile
+        );
         var ignored = DockerIgnoreFile.Read(ignoreFile);
         return Hash(List(new DirectoryInfo(context)));
 

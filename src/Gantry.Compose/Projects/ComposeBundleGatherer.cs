@@ -49,7 +49,7 @@ public sealed class ComposeBundleGatherer(ProjectEnvironment environment)
             await ReadDotenvAsync(folder, ct);
 
         var files = new List<BundleFile>();
-        foreach (var path in paths)
+        foreach (var path in paths.Concat(FindOptionalFile(source, folder)))
             files.Add(new BundleFile(path, await ReadComposeAsync(path, ct)));
         var needed = new ReferencedFileReader(folder, CreateBoundary(source, folder), Find, _envFiles);
         await needed.GatherAsync(files, ct);
@@ -142,6 +142,9 @@ public sealed class ComposeBundleGatherer(ProjectEnvironment environment)
                     .Take(source.SkipsOverride ? 1 : 2),
             ];
     }
+
+    private static string[] FindOptionalFile(ComposeFileOptions source, string folder) =>
+        source.OptionalFile is { } name && Path.Combine(folder, name) is var path && File.Exists(path) ? [path] : [];
 
     private string ResolveProjectFolder(ComposeFileOptions source, IReadOnlyList<string> files)
     {
@@ -304,6 +307,9 @@ public sealed record ComposeFileOptions(
 
     /// <inheritdoc cref="Bundle.StoredVariables"/>
     public IReadOnlyDictionary<string, string>? StoredVariables { get; init; }
+
+    /// <summary>The name of a compose file that is read last, if the project folder has it.</summary>
+    public string? OptionalFile { get; init; }
 
     /// <summary>Leaves out the override file that would be found by its default name.</summary>
     public bool SkipsOverride { get; init; }

@@ -58,6 +58,9 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// <summary>Whether the caller is the git repository of a stack, whose rules are options of its deploy.</summary>
     public bool IsRepository { get; init; }
 
+    /// <summary>Whether the caller is the branch of a preview, which only some allow rules apply to.</summary>
+    public bool IsPreview { get; init; }
+
     /// <param name="stack">The stack, or null for the whole cluster.</param>
     public AccessLevel GetAccessLevel(string? stack)
     {
@@ -90,7 +93,9 @@ internal sealed record Caller(string Name, AccessLevel Access)
     public StackChangeOutcome.Forbidden? CheckHostAccess(IEnumerable<Privilege> privileges) =>
         GetDeniedPrivileges(privileges) is { Count: > 0 } denied
             ? new StackChangeOutcome.Forbidden(
-                $"{Name} has no permission to deploy stacks that need access to the nodes themselves: {Privilege.Format(denied)}. Remove these settings, or ask a user with the role operator to deploy the stack. {FormatRuleHint(denied)}"
+                IsPreview
+                    ? $"A preview gets no access to the nodes themselves: {Privilege.Format(denied)}. Remove these settings in {StackPreview.FileName}."
+                    : $"{Name} has no permission to deploy stacks that need access to the nodes themselves: {Privilege.Format(denied)}. Remove these settings, or ask a user with the role operator to deploy the stack. {FormatRuleHint(denied)}"
             )
             : null;
 
@@ -114,7 +119,9 @@ internal sealed record Caller(string Name, AccessLevel Access)
     public StackChangeOutcome.Forbidden? CheckCrossStackAccess(IEnumerable<Privilege> foreign) =>
         Stack is not null && GetDeniedPrivileges(foreign) is { Count: > 0 } denied
             ? new StackChangeOutcome.Forbidden(
-                $"{Name} only has permission to change stack {Stack}, but this deploy uses resources that do not belong to it: {Privilege.Format(denied)}. Remove them, or ask a user with a role in the whole cluster to deploy the stack. {FormatRuleHint(denied)}"
+                IsPreview
+                    ? $"A preview cannot use what belongs to other stacks: {Privilege.Format(denied)}. Give it its own in {StackPreview.FileName}."
+                    : $"{Name} only has permission to change stack {Stack}, but this deploy uses resources that do not belong to it: {Privilege.Format(denied)}. Remove them, or ask a user with a role in the whole cluster to deploy the stack. {FormatRuleHint(denied)}"
             )
             : null;
 

@@ -40,10 +40,11 @@ internal static class StackChangeExtensions
         return deployment;
     }
 
-    /// <param name="volumes">Whether its volumes are removed too, with their data.</param>
+    /// <param name="volumes">Whether its volumes are removed too, with their data. Those of a preview always are.</param>
     public static StackChangeOutcome RemoveStack(this ChangeContext context, Stack stack, bool volumes)
     {
         var name = stack.Name;
+        volumes |= stack.Preview is not null;
         context.Tx.Put(
             stack with
             {

@@ -56,6 +56,9 @@ internal abstract record StackChangeOutcome
         /// The earlier change with the same result, if still in progress: a caller that repeats it waits for it too.
         /// </summary>
         public DeploymentId? UnderWay { get; init; }
+
+        /// <inheritdoc cref="StackChangeResponse.BuildingCommit"/>
+        public string? BuildingCommit { get; init; }
     }
 
     public sealed record NotFound(string Reason) : StackChangeOutcome;

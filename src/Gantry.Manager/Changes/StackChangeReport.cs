@@ -21,6 +21,9 @@ internal sealed record StackChangeReport(StackChangeOutcome Outcome, bool IsDryR
     /// <inheritdoc cref="StackChangeResponse.Diff"/>
     public string? Diff { get; init; }
 
+    /// <inheritdoc cref="StackChangeResponse.BuildingCommit"/>
+    public string? BuildingCommit => (Outcome as StackChangeOutcome.Unchanged)?.BuildingCommit;
+
     /// <summary>The deployment to follow; null when none is in progress.</summary>
     public DeploymentId? DeploymentId =>
         IsDryRun

@@ -5,6 +5,7 @@ using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
+using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
 
@@ -304,6 +305,10 @@ internal static class StackHostPrivilegeDetector
 
     private static IEnumerable<Privilege> InspectVolume(Snapshot state, string volume, bool isExternal)
     {
+        // It has the state of an engine that runs with access to the node.
+        if (ClusterBuild.FindCacheStack(volume) is not null)
+            return [Privilege.Create($"volumes.{volume}: a build cache", PrivilegeField.ExternalVolumes, volume)];
+
         var known = FindExistingVolumes(state, volume).ToList();
         var isForeign =
             state.Nodes.Any(n => n.ForeignVolumes.Any(name => VolumeNameTemplate.Matches(volume, name)))

@@ -11,7 +11,9 @@ namespace Gantry.Manager.Changes;
 /// <summary>Runs a command in a task's container on behalf of the manager.</summary>
 internal static class TaskCommandRunner
 {
-    private const int MaxErrorLength = 500;
+    private const int MaxErrorLength = 3_000;
+    private const int MaxShownLength = 500;
+    private const int InputFrameBytes = 64 << 10;
 
     /// <param name="output">Receives the standard output.</param>
     /// <returns>Why the command failed, for display; null if it succeeded.</returns>
@@ -24,12 +26,33 @@ internal static class TaskCommandRunner
         CancellationToken ct
     )
     {
+        var result = await ExecuteAsync(nodeClient, task, command, input: null, output, ct);
+        var errors = string.Concat(result.Errors.TakeLast(MaxShownLength)).ReplaceLineEndings(" ");
+        return result.ExitCode switch
+        {
+            0 => null,
+            null => errors.Trim(),
+            var code => $"exit code {code}. {errors}".Trim(),
+        };
+    }
+
+    /// <param name="input">Is sent before any output is read; null for none.</param>
+    /// <param name="output">Receives the standard output.</param>
+    /// <returns>The exit code and the end of the standard error; or null, and why there is no exit code.</returns>
+    /// <exception cref="NodeOperationException">The task's node cannot be reached.</exception>
+    public static async Task<(int? ExitCode, string Errors)> ExecuteAsync(
+        NodeClient nodeClient,
+        ServiceTask task,
+        IReadOnlyList<string> command,
+        Stream? input,
+        Stream output,
+        CancellationToken ct
+    )
+    {
         await using var worker = await nodeClient.OpenAsync(task.NodeId!.Value, new NodeCommand.Exec(task.Id), ct);
-        var start = JsonSerializer.SerializeToUtf8Bytes(
-            new ExecControlMessage(new ExecRequest(command)),
-            ApiJsonContext.Default.ExecControlMessage
-        );
-        await new ExecFrame(ExecChannel.Control, start).WriteToAsync(worker, ct);
+        await SendAsync(worker, new ExecControlMessage(new ExecRequest(command, Stdin: input is not null)), ct);
+        if (input is not null)
+            await SendInputAsync(worker, input, ct);
 
         var errors = "";
         while (await ExecFrame.ReadFromAsync(worker, ct) is { } frame)
@@ -40,12 +63,25 @@ internal static class TaskCommandRunner
                 errors = string.Concat((errors + Encoding.UTF8.GetString(frame.Payload.Span)).TakeLast(MaxErrorLength));
             if (frame.Channel != ExecChannel.Control)
                 continue;
+
             var result = JsonSerializer.Deserialize(frame.Payload.Span, ApiJsonContext.Default.ExecControlMessage)!;
-            return result.ExitCode == 0
-                ? null
-                : (result.Error ?? $"exit code {result.ExitCode}. {errors.ReplaceLineEndings(" ")}").Trim();
+            return result.Error is { } error ? (null, error) : (result.ExitCode, errors);
         }
 
-        return "the connection was lost while the command ran.";
+        return (null, "the connection was lost while the command ran.");
     }
+
+    private static async Task SendInputAsync(Stream worker, Stream input, CancellationToken ct)
+    {
+        var buffer = new byte[InputFrameBytes];
+        while (await input.ReadAsync(buffer, ct) is > 0 and var count)
+            await new ExecFrame(ExecChannel.Stdin, buffer.AsMemory(0, count)).WriteToAsync(worker, ct);
+        await SendAsync(worker, new ExecControlMessage(StdinEnded: true), ct);
+    }
+
+    private static ValueTask SendAsync(Stream worker, ExecControlMessage message, CancellationToken ct) =>
+        new ExecFrame(
+            ExecChannel.Control,
+            JsonSerializer.SerializeToUtf8Bytes(message, ApiJsonContext.Default.ExecControlMessage)
+        ).WriteToAsync(worker, ct);
 }

@@ -1,6 +1,7 @@
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Services;
+using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
@@ -31,7 +32,8 @@ internal static class AssignedTaskMapper
             HostContainer = FindHostContainer(state, task),
             StackCreatedAt = stack?.CreatedAt,
             Run = task.Run,
-            GrantedAccess = stack?.GrantedAccess,
+            // The label of its node permits a builder, whose access the other containers of the stack must not get.
+            GrantedAccess = service is not null && ClusterBuild.IsJob(service) ? null : stack?.GrantedAccess,
             PlainVolumes = stack?.PlainVolumes,
             PlainNetworks = stack?.PlainNetworks,
             AwaitsStartApproval = AwaitsStartApproval(state, task, service),

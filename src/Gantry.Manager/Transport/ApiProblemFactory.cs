@@ -2,6 +2,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
+using Gantry.Model.Sources;
 
 namespace Gantry.Manager.Transport;
 
@@ -121,6 +122,9 @@ internal static class ApiProblemFactory
                 problems
             )
         );
+
+    public static ApiProblemException CreateNoBuilder(string detail) =>
+        Create(422, "No builder", ClusterBuild.NoBuilderCode, detail);
 
     public static ApiProblemException CreateDangerous(IReadOnlyList<Danger> dangers) => new(Danger.ToProblem(dangers));
 

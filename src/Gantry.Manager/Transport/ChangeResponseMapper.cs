@@ -57,10 +57,11 @@ internal static class ChangeResponseMapper
         {
             Run = (report.Outcome as StackChangeOutcome.CommandStarted)?.Run,
             Diff = report.Diff,
+            BuildingCommit = report.BuildingCommit,
             WarningGroups = groups is [] ? null : groups,
             Dangers = report.Outcome.Dangers is [] ? null : report.Outcome.Dangers,
         };
-        var status = report.DeploymentId is null ? 200 : 202;
+        var status = report is { DeploymentId: null, BuildingCommit: null } ? 200 : 202;
         return new ApiResponse(
             status,
             JsonSerializer.SerializeToUtf8Bytes(response, ApiJsonContext.Default.StackChangeResponse)

@@ -13,4 +13,8 @@ public sealed record ChangeVariablesRequest(
     /// <summary>The text of a <c>.env</c> file, whose variables are set too, except for <c>COMPOSE_*</c>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? EnvFile { get; init; }
+
+    /// <summary>Changes the variables of the stack's previews, instead of its own.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ForPreviews { get; init; }
 }

@@ -40,6 +40,12 @@ public sealed record ClusterItem(
     /// <inheritdoc cref="ClusterSettings.RegistryMaxBytes"/>
     public long RegistryMaxBytes { get; init; }
 
+    /// <inheritdoc cref="ClusterSettings.BuilderImage"/>
+    public string? BuilderImage { get; init; }
+
+    /// <inheritdoc cref="ClusterSettings.BuildMemoryBytes"/>
+    public long BuildMemoryBytes { get; init; }
+
     /// <inheritdoc cref="ClusterSettings.RunAsNonRoot"/>
     public bool RunAsNonRoot { get; init; }
 

@@ -25,6 +25,8 @@ namespace Gantry.Model.Api;
 /// <param name="Name">What notifications call the cluster.</param>
 /// <param name="SecretsOnDisk">Whether nodes save the secrets and TLS keys that they use.</param>
 /// <param name="MeshMtu">The largest packet inside the WireGuard mesh, 1024 to 1420 bytes. Zero: only the paths limit it.</param>
+/// <param name="BuilderImage">The Docker-in-Docker image that runs builds. Empty restores the default.</param>
+/// <param name="BuildMemoryBytes">The memory limit of a build, at least 128 MiB. Zero: by the free memory of the builder.</param>
 public sealed record ClusterUpdateRequest(
     SchedulingStrategy? Strategy = null,
     string? AddressPool = null,
@@ -42,5 +44,7 @@ public sealed record ClusterUpdateRequest(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? RegistryMaxBytes = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Name = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? SecretsOnDisk = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? MeshMtu = null
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? MeshMtu = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? BuilderImage = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? BuildMemoryBytes = null
 );

@@ -1,10 +1,12 @@
+using Gantry.Model.Ids;
 using Gantry.Model.Sources;
+using Gantry.Model.Stacks;
 
 namespace Gantry.Model.Api;
 
 /// <summary>The git repository that a stack follows, as returned by the API.</summary>
 /// <param name="State">
-/// <c>current</c>: the stack runs the last commit. <c>deploying</c>; <c>paused</c>; <c>unreachable</c>: the last poll
+/// <c>current</c>: the stack runs the last commit. <c>building</c>; <c>deploying</c>; <c>paused</c>; <c>unreachable</c>: the last poll
 /// failed. <c>refused</c> and <c>failed</c>: the commit was not accepted, or its deployment failed. <c>held</c>: the stack
 /// was rolled back, deployed or stopped by hand since. <c>waiting</c>: a registry lacks an image of the commit, or is away.
 /// <c>outdated</c>: a build context has changed, and its image has not.
@@ -29,6 +31,24 @@ public sealed record SourceItem(
 
     /// <summary>Why the last status could not be posted; null if it was.</summary>
     public string? StatusProblem { get; init; }
+
+    /// <summary>Whether the images of the commit are being built, also if the source is paused or unreachable.</summary>
+    public bool IsBuilding { get; init; }
+
+    /// <summary>The full name of the job that builds the commit or has built it, for its log; null if none has started.</summary>
+    public string? BuildJob { get; init; }
+
+    /// <summary>The deployment that has given the commit to the stack; null if the commit was not accepted, or has changed nothing.</summary>
+    public DeploymentId? DeploymentId { get; init; }
+
+    /// <summary>Whether the commit was accepted.</summary>
+    public bool IsAccepted { get; init; }
+
+    /// <summary>Null unless the stack is a preview.</summary>
+    public StackPreview? Preview { get; init; }
+
+    /// <summary>Why branches have no preview; null if all have one that should.</summary>
+    public string? PreviewProblem { get; init; }
 }
 
 /// <summary>Body of <c>PUT /v1/stacks/{name}/source</c>.</summary>

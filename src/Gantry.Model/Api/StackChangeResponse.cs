@@ -30,6 +30,10 @@ public sealed record StackChangeResponse(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobRun? Run { get; init; }
 
+    /// <summary>The hash of the commit that is deployed once its images are built; null for other changes. Its source shows the progress.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? BuildingCommit { get; init; }
+
     /// <summary>Returns <see cref="WarningGroups"/>, which older servers do not send.</summary>
     public IReadOnlyList<WarningGroup> GetWarningGroups() =>
         WarningGroups ?? [.. Warnings.Select(warning => new WarningGroup(WarningGroup.Status, [warning]))];

@@ -1,9 +1,11 @@
 using System.Text.Json.Serialization;
 using Gantry.Model.Conditions;
+using Gantry.Model.Stacks;
 
 namespace Gantry.Model.Api;
 
 /// <summary>What a user wants to know first about stacks.</summary>
+/// <param name="Stacks">Each is followed by its previews.</param>
 /// <param name="Conditions">What is wrong with these stacks, or with the cluster that they run on.</param>
 public sealed record StatusReport(IReadOnlyList<StackStatus> Stacks, IReadOnlyList<Condition> Conditions);
 
@@ -24,10 +26,14 @@ public sealed record StackStatus(
     /// <summary>The requests to its services through the ingress in the last minute, without latencies; null if none are known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RequestPoint? Requests { get; init; }
+
+    /// <summary>Null unless the stack is a preview.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public StackPreview? Preview { get; init; }
 }
 
 /// <summary>One service of a <see cref="StackStatus"/>. See <see cref="ServiceItem"/> for the members of the same names.</summary>
-/// <param name="BuiltImage">The ID of its image if a client has built or sent that; otherwise null.</param>
+/// <param name="BuiltImage">The ID of its image if that was built or sent, and not pulled; otherwise null.</param>
 public sealed record ServiceStatus(
     string Name,
     string State,

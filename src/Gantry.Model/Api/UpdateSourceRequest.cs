@@ -48,4 +48,13 @@ public sealed record UpdateSourceRequest
 
     /// <summary>Declares that the running images match their build contexts.</summary>
     public bool AcceptsImages { get; init; }
+
+    /// <summary>The pattern of the branches that get a preview. An empty text removes all previews, with their data.</summary>
+    public string? Previews { get; init; }
+
+    /// <summary>The domain of the previews.</summary>
+    public string? PreviewDomain { get; init; }
+
+    /// <summary>The most previews at one time.</summary>
+    public int? PreviewLimit { get; init; }
 }

@@ -41,6 +41,10 @@ public sealed record Deployment(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Commit { get; init; }
 
+    /// <summary>The full name of the job that has built the images of that commit, for its log; null if none was needed.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? BuildJob { get; init; }
+
     /// <summary>The W3C trace context of the request that started it; null unless traces are exported.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? TraceParent { get; init; }

@@ -100,6 +100,7 @@ public sealed record NodeOperation(int Id, NodeOperationType Type, string Subjec
                 or NodeOperationType.MoveVolume
                 or NodeOperationType.SnapshotStack
                 or NodeOperationType.FailOverVolume
+                or NodeOperationType.BuildCommit
             );
 
     /// <summary>Whether it moves, backs up or restores data.</summary>

@@ -43,4 +43,7 @@ public enum NodeOperationType
 
     /// <summary>Copies the volumes of a stack at one moment, and holds the copies until its backups have uploaded them.</summary>
     SnapshotStack,
+
+    /// <summary>Builds the images of a commit, and deploys it.</summary>
+    BuildCommit,
 }

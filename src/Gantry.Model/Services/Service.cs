@@ -227,9 +227,10 @@ public sealed record Service(
 
     /// <summary>
     /// Returns the names of all volumes of its containers, named and anonymous; templates are not expanded.
+    /// The cache of a build is left out: it has no home, and nothing waits for it.
     /// </summary>
     public IEnumerable<string> GetVolumes(ContainerSpec container) =>
-        HasNoVolumes(container)
+        HasNoVolumes(container) || Sources.ClusterBuild.IsJob(this)
             ? []
             : container
                 .GetVolumeNames()

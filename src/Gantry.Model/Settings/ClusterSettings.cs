@@ -55,6 +55,14 @@ public sealed record ClusterSettings(
     /// <summary>The disk space that the cluster's registry may use on each manager, in bytes. Zero: no limit.</summary>
     public long RegistryMaxBytes { get; init; }
 
+    /// <summary>The Docker-in-Docker image that runs builds. Null: <see cref="Sources.ClusterBuild.DefaultBuilderImage"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? BuilderImage { get; init; }
+
+    /// <summary>The memory limit of a build, in bytes. Zero: three quarters of what is free on the builder, and at most half of all.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long BuildMemoryBytes { get; init; }
+
     /// <summary>Whether root in a container needs the role operator or the allow rule <c>user=root</c>.</summary>
     public bool RunAsNonRoot { get; init; }
 

@@ -13,7 +13,7 @@ public sealed record GitSettings(string Url)
     /// <summary>The time between two polls, 5 s to a day. Null: a minute.</summary>
     public TimeSpan? Interval { get; init; }
 
-    /// <summary>How long a commit waits for its images, up to a day. Zero deploys it without asking for them. Null: 30 minutes.</summary>
+    /// <summary>How long a commit waits for its images or their build, up to a day. Zero does not ask registries for them. Null: 30 minutes.</summary>
     public TimeSpan? ImageTimeout { get; init; }
 
     /// <summary>The compose files, relative to the root of the repository. Null: those with the default names.</summary>
@@ -35,4 +35,7 @@ public sealed record GitSettings(string Url)
 
     /// <summary>The allow rules (<c>FIELD=VALUE</c>) that an operator has given to the repository.</summary>
     public IReadOnlyList<string>? AllowRules { get; init; }
+
+    /// <summary>Null if no branch gets a preview.</summary>
+    public PreviewSettings? Previews { get; init; }
 }

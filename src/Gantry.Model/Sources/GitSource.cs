@@ -60,6 +60,42 @@ public sealed record GitSource(string Stack, GitSettings Settings, byte[] Sealed
     /// <summary>Null unless it has a <see cref="GitCredentials.StatusToken"/>.</summary>
     public CommitStatusReporting? Reporting { get; init; }
 
+    /// <summary>The last build, which may be that of an earlier commit; null if there was none.</summary>
+    public CommitBuild? Build { get; init; }
+
+    /// <summary>The commit of each branch that needs no new preview. Null while it has no <see cref="GitSettings.Previews"/>.</summary>
+    public IReadOnlyDictionary<string, string>? SeenBranches { get; init; }
+
+    /// <summary>Why branches have no preview; null if all have one that should.</summary>
+    public string? PreviewProblem { get; init; }
+
+    /// <summary>For the source of a preview: when the last push to its branch was seen.</summary>
+    public DateTimeOffset? PushedAt { get; init; }
+
+    /// <summary>Returns it after a commit was read, without the waits and problems of the last one. That ends a build in progress.</summary>
+    public GitSource WithCommit(GitCommit commit) =>
+        this with
+        {
+            Commit = commit,
+            HasNewSettings = false,
+            Wait = null,
+            Refusal = null,
+            FetchFailure = null,
+            Build = Build is null ? null : Build with { Stage = CommitBuildStage.Ended },
+        };
+
+    /// <summary>Returns it after a change of what its commit is read with, so that a poll reads that again at once.</summary>
+    public GitSource RequestReread(DateTimeOffset now) =>
+        this with
+        {
+            HasNewSettings = true,
+            UpdatedAt = now,
+            PollRequests = PollRequests + 1,
+        };
+
+    /// <returns>The full name of the job that builds <see cref="Commit"/> or has built it; null if none has started.</returns>
+    public string? FindBuildJob() => Build is { Job: { } job } && Build.Commit == Commit?.Id ? $"{Stack}_{job}" : null;
+
     /// <summary>Returns when the waiting commit is refused; null if none waits.</summary>
     public DateTimeOffset? FindDeadline() => Wait?.Since + (Settings.ImageTimeout ?? GitSettings.DefaultImageTimeout);
 

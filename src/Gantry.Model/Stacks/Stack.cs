@@ -74,6 +74,10 @@ public sealed record Stack(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UpgradeBackup? UpgradeBackup { get; init; }
 
+    /// <summary>Null unless it is the preview of a branch. It never changes, except for the domain.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public StackPreview? Preview { get; init; }
+
     /// <summary>Stopped by <c>stack stop</c>; a deploy starts it again.</summary>
     public bool IsStopped { get; init; }
 

@@ -1,4 +1,5 @@
 using Gantry.Model.Services;
+using Gantry.Model.Sources;
 using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Docker;
@@ -36,7 +37,7 @@ internal sealed record ImageGarbageCollectionPlan(
         var ours = pulled.Where(p => present.ContainsKey(p.Id)).ToList();
         var used = ours.Where(p => inContainers.Contains(p.Id) || IsRetained(present[p.Id], retained)).ToList();
         var toRemove = ours.Except(used)
-            .Where(p => isDiskFull || now - p.LastUsed >= MinUnusedAge)
+            .Where(p => isDiskFull || now - p.LastUsed >= MinUnusedAge || IsBuiltByCluster(present[p.Id]))
             .Where(p => GetNames(present[p.Id]).All(p.References.Contains))
             .OrderBy(p => p.LastUsed)
             .ThenBy(p => p.Id, StringComparer.Ordinal);
@@ -72,6 +73,9 @@ internal sealed record ImageGarbageCollectionPlan(
 
     /// <summary>Returns the names without the placeholders that lists show for missing names.</summary>
     public static IReadOnlyList<string> WithoutPlaceholders(IEnumerable<string> names) => [.. names.Except(NoNames)];
+
+    // No later deploy asks for it again.
+    private static bool IsBuiltByCluster(ImageSummary image) => image.Labels.ContainsKey(ClusterBuild.ImageLabel);
 
     private static IEnumerable<string> GetNames(ImageSummary image) =>
         WithoutPlaceholders(image.RepoTags.Concat(image.RepoDigests));

@@ -6,6 +6,7 @@ using Gantry.Compose.Values;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
+using Gantry.Model.Sources;
 
 namespace Gantry.Cli.Commands.Cluster;
 
@@ -108,6 +109,18 @@ internal static class ClusterCommands
                 "Limit the disk space of the cluster's registry on each manager, for example 50g (default 0: no limit)",
             HelpName = "SIZE",
         };
+        var builderImage = new Option<string?>("--builder-image")
+        {
+            Description =
+                $"Docker-in-Docker image that builds the commits of git sources (default {ClusterBuild.DefaultBuilderImage})",
+            HelpName = "IMAGE",
+        };
+        var buildMemory = new Option<string?>("--build-memory")
+        {
+            Description =
+                "Memory limit of such a build, for example 4g (default 0: three quarters of what is free on the node, and at most half of all)",
+            HelpName = "SIZE",
+        };
         var nonRoot = new Option<bool?>("--run-as-non-root")
         {
             Description =
@@ -147,6 +160,8 @@ internal static class ClusterCommands
                 lifetime,
                 imageRate,
                 registrySize,
+                builderImage,
+                buildMemory,
                 nonRoot,
                 secretsOnDisk,
                 typeAdd,
@@ -169,10 +184,12 @@ internal static class ClusterCommands
                     context.Get(nonRoot),
                     context.IsGiven(typeAdd) ? [.. context.GetAll(typeAdd).Select(ParseType)] : null,
                     context.IsGiven(typeRemove) ? context.GetAll(typeRemove) : null,
-                    ParseRegistrySize(context.Get(registrySize)),
+                    GetSize(context, registrySize),
                     context.Get(name),
                     context.Get(secretsOnDisk),
-                    context.Get(meshMtu)
+                    context.Get(meshMtu),
+                    context.Get(builderImage),
+                    GetSize(context, buildMemory)
                 );
                 if (request == new ClusterUpdateRequest())
                     throw CliException.CreateUsageError(
@@ -184,13 +201,11 @@ internal static class ClusterCommands
             });
     }
 
-    private static long? ParseRegistrySize(string? text) =>
-        text is null
-            ? null
-            : ByteSizeParser.Parse(text)
-                ?? throw CliException.CreateUsageError(
-                    $"--registry-size must be a size such as 50g, but it is '{text}'."
-                );
+    private static long? GetSize(CommandContext context, Option<string?> option) =>
+        context.Get(option) is { } text
+            ? ByteSizeParser.Parse(text)
+                ?? throw CliException.CreateUsageError($"{option.Name} must be a size such as 50g, but it is '{text}'.")
+            : null;
 
     private static SchedulingStrategy? ParseStrategy(string? text)
     {
@@ -247,6 +262,10 @@ internal static class ClusterCommands
             printer.WriteLine($"image transfers at most {cluster.ImageRateMbits} Mbit/s");
         if (cluster.RegistryMaxBytes > 0)
             printer.WriteLine($"registry size at most {ByteSizeFormatter.Format(cluster.RegistryMaxBytes)}");
+        if (cluster.BuilderImage is { } builder)
+            printer.WriteLine($"builder image {builder}");
+        if (cluster.BuildMemoryBytes > 0)
+            printer.WriteLine($"build memory {ByteSizeFormatter.Format(cluster.BuildMemoryBytes)}");
         if (cluster.RunAsNonRoot)
             printer.WriteLine("run as non-root required");
         if (cluster.SecretsOnDisk)

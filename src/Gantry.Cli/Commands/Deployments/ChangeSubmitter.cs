@@ -1,5 +1,6 @@
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Projects;
+using Gantry.Cli.Commands.Sources;
 using Gantry.Cli.Output;
 using Gantry.Cli.Output.Progress;
 using Gantry.Client;
@@ -8,6 +9,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
+using Gantry.Model.Sources;
 using Gantry.Model.Tasks;
 
 namespace Gantry.Cli.Commands.Deployments;
@@ -85,7 +87,32 @@ internal sealed class ChangeSubmitter(CommandContext context)
         if (context.IsGiven(context.Common.Output))
             StackChangePlanFormatter.PrintAs(context, response);
         PrintNewWarnings(response.GetWarningGroups());
-        if (response.DeploymentId is not { } id)
+        var deployment = response.DeploymentId;
+        if (response.BuildingCommit is { } commit)
+        {
+            var stack = response.Plan.Stack;
+            if (!isSilent)
+                context.Printer.WriteLine(
+                    $"Building commit {GitCommit.Shorten(commit)} of {stack}. It is deployed afterwards."
+                );
+            context.Printer.Flush();
+            if (context.Get(context.Common.Detach))
+                return ExitCode.Ok;
+            deployment = await new BuildMonitor(context, stack, commit) { ShowsLog = !isSilent }.RunAsync(ct);
+        }
+
+        return await FollowAsync(deployment, response.Plan.Stack, isSilent, unchangedMessage, ct);
+    }
+
+    private async Task<int> FollowAsync(
+        DeploymentId? deployment,
+        string stack,
+        bool isSilent,
+        string? unchangedMessage,
+        CancellationToken ct
+    )
+    {
+        if (deployment is not { } id)
         {
             if (!isSilent && unchangedMessage is not null)
                 context.Printer.WriteLine(unchangedMessage);
@@ -98,12 +125,12 @@ internal sealed class ChangeSubmitter(CommandContext context)
         {
             if (!isSilent)
                 context.Printer.WriteLine(
-                    $"Deployment {id.Value.Shown} of {response.Plan.Stack} started. Follow it with: gantry deployment watch {id.Value.Shown}"
+                    $"Deployment {id.Value.Shown} of {stack} started. Follow it with: gantry deployment watch {id.Value.Shown}"
                 );
             return ExitCode.Ok;
         }
 
-        return await FollowAsync(id, response.Plan.Stack, ct);
+        return await FollowAsync(id, stack, ct);
     }
 
     public async Task<int> FollowAsync(DeploymentId id, string stack, CancellationToken ct)
@@ -168,13 +195,13 @@ internal sealed class ChangeSubmitter(CommandContext context)
         try
         {
             var status = await context.Api.CallAsync(StackApi.GetStatus.WithQuery("stack", stack), ct);
-            foreach (var service in status.Stacks.SelectMany(found => found.Services))
+            foreach (var service in status.Stacks[0].Services)
             {
                 foreach (var address in ServiceAddressFormatter.List(service, context.Api))
                     context.Printer.WriteLine(TerminalTextSanitizer.Sanitize($"{service.Name}: {address}"));
             }
 
-            var hasUrls = status.Stacks.SelectMany(found => found.Services).Any(service => service.Urls.Count > 0);
+            var hasUrls = status.Stacks[0].Services.Any(service => service.Urls.Count > 0);
             foreach (var problem in status.Conditions.Where(c => hasUrls && c.Type == ConditionType.IngressBlocked))
                 context.Printer.WriteWarning($"{problem.Subject}: {problem.Message} {problem.Fix}");
         }

@@ -25,7 +25,7 @@ internal static class SourceCommands
                 shared,
                 "rm",
                 SourceApi.Remove,
-                "Stop following a repository, and delete its credentials. The stack keeps running",
+                "Stop following a repository, and delete its credentials. The stack keeps running; its previews are deleted",
                 "remove the source of"
             )
         );
@@ -44,13 +44,17 @@ internal static class SourceCommands
     private static Command CreateSync(SharedArguments shared)
     {
         var stack = CreateStackArgument(shared);
+        var rebuild = new Option<bool>("--rebuild") { Description = "Build its images again, without the cache" };
         return new Command("sync", "Deploy the newest commit now, even if it was refused or rolled back before")
-            .With(stack)
+            .With(stack, rebuild)
             .With(shared.Common.Accept)
             .With(shared.Common.FileAnswers)
             .WithChangeOptions(shared)
             .WithAction(shared, (context, ct) =>
-                new ChangeSubmitter(context) { Fetches = true }.RunAsync(SourceApi.Sync.Bind(context.Get(stack)), ct)
+                new ChangeSubmitter(context) { Fetches = true }.RunAsync(
+                    SourceApi.Sync.Bind(context.Get(stack)).WithQuery("rebuild", context.Get(rebuild)),
+                    ct
+                )
             );
     }
 
@@ -94,7 +98,13 @@ internal static class SourceCommands
                     source.FetchedAt is { } at ? AgeFormatter.FormatAgo(cell.Now, at) : ""
                 ),
                 new("PROBLEM", (source, cell) =>
-                    cell.Truncate(source.Problem?.Split('\n')[0] ?? source.StatusProblem ?? "", 80)
+                    cell.Truncate(
+                        source.Problem?.Split('\n')[0]
+                            ?? source.StatusProblem
+                            ?? source.PreviewProblem?.Split('\n')[0]
+                            ?? "",
+                        80
+                    )
                 ),
                 new("SUBJECT", (source, cell) => cell.Truncate(source.Commit?.Subject ?? "", 60), IsWide: true),
             ],

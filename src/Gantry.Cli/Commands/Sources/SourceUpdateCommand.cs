@@ -1,6 +1,10 @@
 using System.CommandLine;
 using Gantry.Cli.Commands.Deployments;
+using Gantry.Cli.Output;
+using Gantry.Client;
 using Gantry.Client.Routes;
+using Gantry.Model.Api;
+using Gantry.Model.Sources;
 
 namespace Gantry.Cli.Commands.Sources;
 
@@ -28,6 +32,22 @@ internal static class SourceUpdateCommand
         {
             Description = "Declare that the running images match their changed build contexts",
         };
+        var previews = TextOption.Create(
+            "--previews",
+            "Give each branch that matches, such as 'feature/*', a stack of its own; '' deletes all previews",
+            "PATTERN"
+        );
+        var previewDomain = TextOption.Create(
+            "--preview-domain",
+            "Domain below which each preview gets its host",
+            "DOMAIN"
+        );
+        var previewLimit = new Option<int?>("--preview-limit")
+        {
+            Description = $"Most previews at one time (default {PreviewSettings.DefaultLimit})",
+            HelpName = "COUNT",
+        };
+
         return new Command(
             "update",
             "Change single settings of a source, such as its token. An empty name or path restores the default"
@@ -36,6 +56,7 @@ internal static class SourceUpdateCommand
             .With(git.Settings)
             .With(shared.Common.FileAnswers)
             .With(allowRemove, files, envFiles, profiles, folder, prune, strict, acceptImages, shared.Common.Accept)
+            .With(previews, previewDomain, previewLimit, shared.Common.Yes)
             .WithChangeOptions(shared)
             .WithAction(shared, async (context, ct) =>
             {
@@ -49,12 +70,31 @@ internal static class SourceUpdateCommand
                     KeepsServices = context.IsGiven(prune) ? !context.Get(prune) : null,
                     IsStrict = context.IsGiven(strict) ? context.Get(strict) : null,
                     AcceptsImages = context.Get(acceptImages),
+                    Previews = context.Get(previews),
+                    PreviewDomain = context.Get(previewDomain),
+                    PreviewLimit = context.Get(previewLimit),
                 };
-                return await new ChangeSubmitter(context) { Fetches = true }.RunAsync(
-                    SourceApi.Update.Bind(context.Get(stack), update),
-                    ct
-                );
+                var change = SourceApi.Update.Bind(context.Get(stack), update);
+                if (update.Previews is null || context.IsDryRun || context.Get(context.Common.Yes))
+                    return await new ChangeSubmitter(context) { Fetches = true }.RunAsync(change, ct);
+                return await ConfirmAndSubmitAsync(context, change, ct);
             });
+    }
+
+    // Previews run the code of each branch, and are deleted without a question.
+    private static async Task<int> ConfirmAndSubmitAsync(
+        CommandContext context,
+        ApiRequest<StackChangeResponse> change,
+        CancellationToken ct
+    )
+    {
+        var plan = await FileConflictPrompt.CallAsync(context, change.AsDryRun(), ChangeSubmitter.FetchTimeout, ct);
+        new ChangeSubmitter(context).PrintWarnings(plan.GetWarningGroups());
+        if (!await ConfirmationPrompt.ConfirmAsync(context.Printer, $"Change the previews of {plan.Plan.Stack}?", ct))
+            return ExitCode.Error;
+
+        var shown = RepeatedWarnings.ListHashes(plan.GetWarningGroups());
+        return await new ChangeSubmitter(context) { Fetches = true, KnownWarnings = shown }.RunAsync(change, ct);
     }
 
     private static Option<string[]> CreateList(string name, string description, string value) =>

@@ -37,13 +37,17 @@ internal static class EnvCommands
     private static Command CreateLs(SharedArguments shared)
     {
         var quiet = new Option<bool>("--quiet", "-q") { Description = "Only print the names" };
+        var previews = CreatePreviewsOption();
         return SharedArguments
             .CreateListCommand("Print the stored variables, in the format of .env")
-            .With(shared.Common.Project.Name, quiet)
+            .With(shared.Common.Project.Name, quiet, previews)
             .WithAction(shared, async (context, ct) =>
             {
                 var target = await new ProjectLocator(context, isChange: false).GetAsync("env ls -p STACK", ct);
-                var inputs = await target.Context.Api.CallAsync(StackApi.GetInputs.Bind(target.Stack), ct);
+                var inputs = await target.Context.Api.CallAsync(
+                    StackApi.GetInputs.Bind(target.Stack).WithQuery("previews", context.Get(previews)),
+                    ct
+                );
                 foreach (
                     var (name, value) in inputs.Variables.OrderBy(variable => variable.Key, StringComparer.Ordinal)
                 )
@@ -150,14 +154,17 @@ internal static class EnvCommands
         string description,
         Argument argument,
         Func<CommandContext, CancellationToken, Task<ChangeVariablesRequest>> read
-    ) =>
-        new Command(name, description)
-            .With(argument, shared.Common.Project.Name, shared.Common.Accept, shared.Common.Yes)
+    )
+    {
+        var previews = CreatePreviewsOption();
+        return new Command(name, description)
+            .With(argument, shared.Common.Project.Name, previews, shared.Common.Accept, shared.Common.Yes)
             .WithChangeOptions(shared)
             .WithAction(shared, async (context, ct) =>
             {
                 var target = await ProjectCommands.BeginAsync(context, $"env {name} -p STACK", ct);
-                var change = StackApi.ChangeVariables.Bind(target.Stack, await read(context, ct));
+                var request = await read(context, ct) with { ForPreviews = context.Get(previews) };
+                var change = StackApi.ChangeVariables.Bind(target.Stack, request);
                 if (!context.IsDryRun && !context.Get(context.Common.Yes))
                 {
                     var preview = await context.Api.CallAsync(context.WithAnswers(change).AsDryRun(), ct);
@@ -168,8 +175,14 @@ internal static class EnvCommands
                 var submitter = new ChangeSubmitter(context)
                 {
                     KnownWarnings = target.Remembered?.Warnings,
-                    UnchangedMessage = $"The variables of {target.Stack} are saved. No service was updated.",
+                    UnchangedMessage = request.ForPreviews
+                        ? $"The variables for the previews of {target.Stack} are saved. Each preview is deployed again."
+                        : $"The variables of {target.Stack} are saved. No service was updated.",
                 };
                 return await submitter.RunAsync(change, ct);
             });
+    }
+
+    private static Option<bool> CreatePreviewsOption() =>
+        new("--previews") { Description = "The variables that the previews of the stack get, instead of its own" };
 }

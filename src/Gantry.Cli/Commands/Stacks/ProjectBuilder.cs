@@ -126,7 +126,7 @@ internal sealed class ProjectBuilder(CommandContext context, StackSpec stack, Bu
         Dictionary<string, string> hashes = [];
         try
         {
-            foreach (var service in ImageBuilder.SortByDependencies(stack.Services))
+            foreach (var service in BuildOrder.Sort(stack.Services))
             {
                 // An image changes with those that it is built from.
                 var bases = service

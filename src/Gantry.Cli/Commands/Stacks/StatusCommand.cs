@@ -87,11 +87,35 @@ internal sealed class StatusCommand(CommandContext context)
             Print(
                 $"Last release: revision {release.Revision} by {release.CreatedBy}, {FormatRelease(release)}{(release.Message is { } message ? $": {message}" : "")}"
             );
-        Print($"Last backup: {FormatBackup(stack)}");
+        Print(
+            stack.Preview is { } preview
+                ? $"Preview of {preview.Parent}, from branch {preview.Branch}. It has no backups."
+                : $"Last backup: {FormatBackup(stack)}"
+        );
         if (stack.VolumesWithoutBackup is [_, ..] volumes)
             Print($"No backup of {string.Join(", ", volumes)}. To schedule one, add x-gantry.backup to the service.");
+        PrintPreviews(report.Stacks.Skip(1).ToList());
         PrintProblems(report.Conditions);
     }
+
+    private void PrintPreviews(List<StackStatus> previews)
+    {
+        if (previews is [])
+            return;
+
+        var table = new TextTable(["PREVIEW", "BRANCH", "STATE", "URL"]);
+        foreach (var preview in previews)
+            table.Add([preview.Stack, preview.Preview?.Branch ?? "", preview.State, FindUrl(preview)]);
+        Printer.WriteLine();
+        Printer.WriteTable(table);
+    }
+
+    private string FindUrl(StackStatus stack) =>
+        stack
+            .Services.OrderBy(service => service.Urls.Count == 0)
+            .SelectMany(service => ServiceAddressFormatter.List(service, context.Api))
+            .FirstOrDefault()
+        ?? "";
 
     private void PrintAll(StatusReport report)
     {
@@ -113,16 +137,12 @@ internal sealed class StatusCommand(CommandContext context)
         foreach (var stack in stacks)
         {
             table.Add([
-                stack.Stack,
+                stack.Preview is null ? stack.Stack : $"  {stack.Stack}",
                 stack.State,
                 $"{stack.Services.Sum(service => service.InService)}/{stack.Services.Sum(service => service.Wanted)}",
                 stack.LastRelease is { } release ? FormatRelease(release) : "",
-                FormatBackup(stack),
-                stack
-                    .Services.OrderBy(service => service.Urls.Count == 0)
-                    .SelectMany(service => ServiceAddressFormatter.List(service, context.Api))
-                    .FirstOrDefault()
-                    ?? "",
+                stack.Preview is null ? FormatBackup(stack) : "",
+                FindUrl(stack),
             ]);
         }
 

@@ -86,7 +86,7 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
     {
         var schedule = state.GetBackupSettings().VolumeSchedule;
         var services = state
-            .Services.Where(s => s is { IsRemoved: false, OneOffOf: null })
+            .Services.Where(s => s is { IsRemoved: false, OneOffOf: null } && !state.IsPreview(s.Stack))
             .Where(s => s.FileSpec.Backup is not null || s.GetVolumes(s.FileSpec.Container).Any())
             .OrderBy(s => s.FullName, StringComparer.Ordinal)
             .ToList();

@@ -31,6 +31,8 @@ internal static class ClusterItemMapper
             NodeCertificateLife = settings.NodeCertificateLife,
             ImageRateMbits = settings.ImageRateMbits,
             RegistryMaxBytes = settings.RegistryMaxBytes,
+            BuilderImage = settings.BuilderImage,
+            BuildMemoryBytes = settings.BuildMemoryBytes,
             RunAsNonRoot = settings.RunAsNonRoot,
             SecretsOnDisk = settings.SecretsOnDisk,
             NeedSecretsAtBoot = !settings.SecretsOnDisk && ListSecretUsers(state) is [_, ..] users ? users : null,

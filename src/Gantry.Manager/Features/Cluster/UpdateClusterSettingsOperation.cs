@@ -9,6 +9,7 @@ using Gantry.Model.Events;
 using Gantry.Model.Networks;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
+using Gantry.Model.Sources;
 
 namespace Gantry.Manager.Features.Cluster;
 
@@ -17,6 +18,9 @@ namespace Gantry.Manager.Features.Cluster;
 /// </summary>
 internal sealed class UpdateClusterSettingsOperation(StateStore store, EncryptionKeyStore keys, TimeProvider time)
 {
+    private const long MinBuildMemoryBytes = 128 << 20;
+    private const int MaxImageLength = 500;
+
     private static readonly TimeSpan MinLifetime = TimeSpan.FromHours(1);
 
     /// <summary>
@@ -56,7 +60,7 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, Encryptio
         var liveness = MergeHeartbeatSettings(settings, request);
         if (liveness.Validate() is { } impossible)
             throw ApiProblemFactory.CreateRefused(impossible);
-        var next = MergeMesh(Merge(settings, request, liveness), request);
+        var next = MergeBuilds(MergeMesh(Merge(settings, request, liveness), request), request);
         if (next != settings)
         {
             tx.Put(next);
@@ -91,6 +95,27 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, Encryptio
             SecretsOnDisk = request.SecretsOnDisk ?? settings.SecretsOnDisk,
             Types = InstanceTypeChanges.Merge(settings.Types, request),
         };
+
+    private static ClusterSettings MergeBuilds(ClusterSettings settings, ClusterUpdateRequest request)
+    {
+        if (request.BuildMemoryBytes is not (null or 0 or >= MinBuildMemoryBytes))
+            throw ApiProblemFactory.CreateRefused(
+                $"The memory of a build must be at least {ByteSizeFormatter.Format(MinBuildMemoryBytes)}, or 0 for the default."
+            );
+        if (
+            request.BuilderImage is { } image
+            && (image.Length > MaxImageLength || image.AsSpan().ContainsAnyExceptInRange('!', '~'))
+        )
+            throw ApiProblemFactory.CreateRefused(
+                $"The builder image must be a name such as {ClusterBuild.DefaultBuilderImage}."
+            );
+
+        return settings with
+        {
+            BuilderImage = request.BuilderImage is "" ? null : request.BuilderImage ?? settings.BuilderImage,
+            BuildMemoryBytes = request.BuildMemoryBytes ?? settings.BuildMemoryBytes,
+        };
+    }
 
     private static ClusterSettings MergeMesh(ClusterSettings settings, ClusterUpdateRequest request)
     {
@@ -214,6 +239,12 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, Encryptio
             yield return after.ImageRateMbits == 0
                 ? "no limit for image transfers"
                 : $"image transfers at most {after.ImageRateMbits} Mbit/s";
+        if (before.BuilderImage != after.BuilderImage)
+            yield return $"builder image {after.BuilderImage ?? ClusterBuild.DefaultBuilderImage}";
+        if (before.BuildMemoryBytes != after.BuildMemoryBytes)
+            yield return after.BuildMemoryBytes == 0
+                ? "the default memory for builds"
+                : $"build memory {ByteSizeFormatter.Format(after.BuildMemoryBytes)}";
         if (before.RegistryMaxBytes != after.RegistryMaxBytes)
             yield return after.RegistryMaxBytes == 0
                 ? "no size limit for the registry"

@@ -15,7 +15,15 @@ internal sealed class ConditionReader(
     DataKeyCipher cipher
 )
 {
+    /// <summary>Returns those that alerts and metrics report: all but those of previews.</summary>
     public List<Condition> Read(Snapshot state) =>
+        Derive(state).FindAll(condition => !state.IsPreview(condition.Stack));
+
+    /// <summary>Returns those that the caller may see.</summary>
+    public List<Condition> ReadFor(Snapshot state, Caller caller) =>
+        Derive(state).FindAll(condition => MaySee(caller, condition));
+
+    private List<Condition> Derive(Snapshot state) =>
         ClusterConditions.Derive(
             state,
             new ManagerObservations(
@@ -36,10 +44,6 @@ internal sealed class ConditionReader(
                 FindDiskShare = managers.FindDiskShare,
             }
         );
-
-    /// <summary>Returns those that the caller may see.</summary>
-    public List<Condition> ReadFor(Snapshot state, Caller caller) =>
-        Read(state).FindAll(condition => MaySee(caller, condition));
 
     private static bool MaySee(Caller caller, Condition condition) =>
         condition.Stack is { } stack

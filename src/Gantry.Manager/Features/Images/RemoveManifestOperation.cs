@@ -69,6 +69,31 @@ internal sealed class RemoveManifestOperation(StateStore store, BlobStore blobs,
         return pruned;
     }
 
+    /// <summary>Removes tags, and the manifests that nothing needs without them. Records no event.</summary>
+    /// <param name="findKeptTags">Returns the tags that a manifest keeps; null if it is left alone. It must be pure.</param>
+    public async Task TrimAsync(
+        Func<Snapshot, RegistryManifest, IReadOnlyList<string>?> findKeptTags,
+        CancellationToken ct
+    ) => DeleteBlobs(await store.UpdateAsync(tx => Trim(tx, findKeptTags), ct));
+
+    private static List<RegistryManifest> Trim(
+        Transaction tx,
+        Func<Snapshot, RegistryManifest, IReadOnlyList<string>?> findKeptTags
+    )
+    {
+        foreach (var manifest in tx.Base.GetAll<RegistryManifest>().TakeWhile(_ => !tx.IsFull))
+        {
+            if (findKeptTags(tx.Base, manifest) is { } kept && manifest.Tags.Except(kept).Any())
+                tx.Put(manifest with { Tags = [.. manifest.Tags.Intersect(kept)] });
+        }
+
+        var removed = FindUnused(tx.State, manifest => findKeptTags(tx.Base, manifest) is null)
+            .Take(tx.IsFull ? 0 : MaxPerTransaction)
+            .ToList();
+        removed.ForEach(manifest => tx.Remove(manifest));
+        return removed;
+    }
+
     /// <summary>Returns the manifests that no tag, stack, push or remaining index needs. Pure.</summary>
     private static IEnumerable<RegistryManifest> FindUnused(Snapshot state, Func<RegistryManifest, bool> isKept)
     {

@@ -75,6 +75,7 @@ internal static class RequiredIngressCertificateFinder
     private static IEnumerable<RequiredIngressCertificate> FindAll(Snapshot state)
     {
         var hosts = GetHosts(state, IngressTlsKeywords.Auto).ToList();
+        hosts.AddRange(ListPreviewWildcards(state, hosts).Except(hosts).ToList());
         foreach (var host in hosts)
         {
             // A host shares the certificate of a wildcard route, and gets its own while that one fails.
@@ -106,6 +107,14 @@ internal static class RequiredIngressCertificateFinder
                 IngressCertificateSource.Internal
             );
     }
+
+    // ACME servers limit the new certificates of a domain, and each branch would need one.
+    private static IEnumerable<string> ListPreviewWildcards(Snapshot state, List<string> hosts) =>
+        state
+            .Stacks.Where(stack => stack.Preview is not null)
+            .Select(stack => $"*.{stack.Preview!.Domain}")
+            .Intersect(hosts.Select(GeneratedIngressCertificateNames.GetWildcard))
+            .Where(wildcard => FindDnsProvider(state, wildcard) is not null);
 
     /// <summary>Lists the hosts of the routes that have this value of <c>tls</c>.</summary>
     public static IEnumerable<string> GetHosts(Snapshot state, string tls) =>

@@ -131,7 +131,7 @@ internal static class NodeOperationTransitions
     private static string Describe(Snapshot state, NodeOperation operation) =>
         $"operation {operation.Id} ({operation.Type} of {operation.Subject}{(operation.NodeId is { } node ? $" on node {state.GetNodeName(node)}" : "")})";
 
-    // Moves and backups record events of their own.
+    // Moves, backups and builds record events of their own.
     private static void RecordEvent(
         Transaction tx,
         NodeOperation operation,
@@ -140,7 +140,7 @@ internal static class NodeOperationTransitions
         string outcome
     )
     {
-        if (!operation.CopiesData)
+        if (!operation.CopiesData && operation.Type != NodeOperationType.BuildCommit)
             tx.AddEvent(
                 new ClusterEvent(now, type, $"The {Describe(tx.State, operation)} {outcome}")
                 {

@@ -1,10 +1,8 @@
-using System.Text.Json;
-using Gantry.Compose;
 using Gantry.Compose.Projects;
 using Gantry.Manager.Changes;
-using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.ProjectFiles;
+using Gantry.Manager.Features.Sources.Builds;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -18,54 +16,27 @@ namespace Gantry.Manager.Features.Sources;
 /// <summary>Turns a commit into the request that <c>gantry deploy</c> would send from its checkout, and deploys that.</summary>
 internal sealed class CommitDeployer(
     StateStore store,
-    DataKeyCipher cipher,
+    CommitReader reader,
     DeployStackOperation deploy,
-    ProjectFileStore files,
+    ProjectFileStore projectFiles,
     ControlOperationExecutor executor,
     ImageDigestLookup images,
     RegistryAddresses addresses,
-    CheckoutFolders checkouts,
-    TimeProvider time
+    BuildSecretReader buildSecrets
 )
 {
-    /// <summary>Stands for the folder of the checkout, which differs each time.</summary>
-    private const string ShownRoot = "/repository";
-
-    public GitCredentials OpenCredentials(GitSource source) =>
-        JsonSerializer.Deserialize(cipher.Open(source.SealedCredentials), ApiJsonContext.Default.GitCredentials)!;
-
-    public GitClient Connect(GitSource source) =>
-        new(ParseUrl(source), OpenCredentials(source), source.HostKey, checkouts.Create(), time)
-        {
-            AllowRules = SourceAccess.FindCaller(store.Current, source)?.AllowRules ?? [],
-        };
-
-    /// <exception cref="GitException">The commit cannot be fetched, or the owner has lost the right to deploy.</exception>
-    public async Task<(GitCommit Commit, string Root)> CheckOutAsync(
-        GitClient git,
-        GitSource source,
-        string reference,
-        CancellationToken ct
-    )
-    {
-        var (url, caller) = (ParseUrl(source), SourceAccess.ResolveCaller(store.Current, source));
-        var checkout = new GitCheckout(git, submodule =>
-        {
-            if (
-                submodule.Authority != url.Authority
-                && SourceAccess.CheckHost(store.Current, caller, submodule) is { } forbidden
-            )
-                throw new GitException($"The submodule {submodule} is refused. {forbidden.Reason}")
-                {
-                    IsPermanent = true,
-                };
-        });
-        return (await checkout.WriteAsync(url, reference, ct), checkout.Root);
-    }
+    private static readonly string[] PreviewDangers =
+    [
+        Danger.SecondWriter,
+        Danger.EmptyStart,
+        Danger.AbandonedData,
+        Danger.LostVariables,
+        Danger.NoBackup,
+    ];
 
     /// <summary>
     /// Deploys a checkout, and stores the source with its commit in the same transaction. If no person attends, a commit
-    /// with unchanged input is only stored.
+    /// with unchanged input is only stored. If images must be built first, it queues their build instead.
     /// </summary>
     /// <param name="prepare">
     /// Runs first in that transaction, and returns the source to store. Null refuses the deploy as a conflict.
@@ -74,20 +45,87 @@ internal sealed class CommitDeployer(
     /// <exception cref="ImageMissingException">No person attends, and the commit must wait.</exception>
     public async Task<StackChangeReport> DeployAsync(
         GitSource source,
-        (GitCommit Commit, string Root) checkout,
+        CommitCheckout checkout,
         StackEtagPrecondition condition,
         RequestContext call,
         Func<ChangeContext, GitSource?> prepare,
         CancellationToken ct
     )
     {
-        var gathered = await GatherAsync(source, checkout.Root, checkout.Commit, ct);
-        var (request, notes) = await ReadAsync(source, gathered, checkout.Root, call.IsDryRun, ct);
+        // Nobody is asked before the data of a preview is lost.
+        if (store.Current.IsPreview(source.Stack))
+            call = call with { AcceptedKinds = PreviewDangers };
 
-        // The deploy refuses invalid files.
-        var stack = gathered.Reading is ComposeReadResult.ValidStack valid ? valid.Stack : null;
-        var input = CreateInput(stack ?? new StackSpec(source.Stack, [], [], []));
-        if (call.IsUnattended && stack is not null && await input.IsSameAsAsync(source.Input, ct))
+        var files = await reader.ReadAsync(source, checkout, ct);
+        if (checkout.IsRebuild && files is { Stack: not null, Images.ByService.Count: 0 })
+            throw ApiProblemFactory.CreateRefused(
+                $"The cluster builds no image of stack {source.Stack}. Leave out --rebuild."
+            );
+        if (!files.Images.Missing.Any())
+            return await ReleaseAsync(source, files, condition, call, prepare, ct);
+
+        // No build is spent on a commit that would be refused afterwards.
+        var plan = await ReleaseAsync(source, files, condition, call with { IsDryRun = true }, prepare, ct);
+        if (plan.Outcome.IsRefusal)
+            return plan;
+        if (!call.IsDryRun && plan.Outcome.Dangers is [_, ..] dangers)
+            return executor.Refuse(new StackChangeOutcome.Dangerous { Dangers = dangers }, call);
+        await buildSecrets.ReadAsync(files.Stack!, files.ListBuilds(), files.ResolveVariables(), call.Caller, ct);
+
+        var queued = await executor.RunAsync(Queue, call, ct);
+        if (queued.Outcome.IsRefusal)
+            return queued;
+        return call.IsDryRun
+            ? plan with
+            {
+                Warnings = [$"The cluster builds {files.Images.FormatMissing()} first.", .. plan.Warnings],
+            }
+            : queued with
+            {
+                Plan = plan.Plan,
+                Warnings = [.. plan.Warnings.Union(plan.Outcome.Warnings)],
+            };
+
+        StackChangeOutcome Queue(ChangeContext context)
+        {
+            if (condition.Check(source.Stack, context.Tx.State.FindStack(source.Stack)) is { } stale)
+                return new StackChangeOutcome.PreconditionFailed(stale);
+            return prepare(context) is { } stored
+                ? BuildStarter.Start(context, stored, files, call)
+                : CreateConflict(source.Stack);
+        }
+    }
+
+    public static StackChangeOutcome.Conflict CreateConflict(string stack) =>
+        new($"Stack {stack} or its source has changed meanwhile. Try again.");
+
+    private async Task<StackChangeReport> ReleaseAsync(
+        GitSource source,
+        CommitFiles files,
+        StackEtagPrecondition condition,
+        RequestContext call,
+        Func<ChangeContext, GitSource?> prepare,
+        CancellationToken ct
+    )
+    {
+        var (request, notes) = await CreateRequestAsync(source, files, call.IsDryRun, ct);
+        var (commit, stack) = (files.Checkout.Commit, files.Stack ?? new StackSpec(source.Stack, [], [], []));
+        var input = new CommitInput(
+            store,
+            images,
+            addresses.Normalize(
+                stack with
+                {
+                    Services = [.. stack.Services.ExceptBy(files.Images.ByService.Keys, spec => spec.Name)],
+                }
+            ),
+            new CommitInputHasher(files.Checkout.Root, files.Gathered.Bundle, stack).Compute(request, ct) with
+            {
+                BuiltTags = files.Images.ListTags() is [_, ..] tags ? tags : null,
+            },
+            waits: call.IsUnattended && source.Settings.ImageTimeout != TimeSpan.Zero
+        );
+        if (call.IsUnattended && files.Stack is not null && await input.IsSameAsAsync(source.Input, ct))
             return await executor.RunAsync(StoreOnly, call, ct);
 
         GitSource? prepared = null;
@@ -99,29 +137,15 @@ internal sealed class CommitDeployer(
                 prepared = PrepareSource(context);
                 return prepared is null ? CreateConflict(source.Stack) : null;
             },
-            AfterCommit = (context, outcome) => Record(context.Tx, prepared!, checkout.Commit, outcome),
+            AfterCommit = (context, outcome) => Record(context.Tx, prepared!, commit, outcome),
         };
-        var report = await deploy.RunAsync(
-            source.Stack,
-            request with
-            {
-                Message = checkout.Commit.Subject,
-            },
-            condition,
-            call,
-            extension,
-            ct
-        );
+        request = request with
+        {
+            Message = commit.Subject,
+            BuildInputs = files.Images.ByService.ToDictionary(pair => pair.Key, pair => pair.Value.Hash),
+        };
+        var report = await deploy.RunAsync(source.Stack, request, condition, call, extension, ct);
         return report with { Warnings = [.. notes, .. report.Warnings] };
-
-        CommitInput CreateInput(StackSpec spec) =>
-            new(
-                store,
-                images,
-                addresses.Normalize(spec),
-                new CommitInputHasher(checkout.Root, gathered.Bundle, spec).Compute(request, ct),
-                waits: call.IsUnattended && source.Settings.ImageTimeout != TimeSpan.Zero
-            );
 
         StackChangeOutcome StoreOnly(ChangeContext context)
         {
@@ -131,31 +155,26 @@ internal sealed class CommitDeployer(
             return new StackChangeOutcome.Unchanged(source.Stack);
         }
 
-        GitSource? PrepareSource(ChangeContext context)
-        {
-            if (prepare(context) is not { } stored)
-                return null;
-            return stored with
-            {
-                Commit = checkout.Commit,
-                Input = input.ToRecord(context, stored.Input, checkout.Commit),
-                HasNewSettings = false,
-                Wait = null,
-                Refusal = null,
-                FetchFailure = null,
-            };
-        }
+        GitSource? PrepareSource(ChangeContext context) =>
+            !files.Images.HasLostImage(context.Tx.State) && prepare(context) is { } stored
+                ? stored.WithCommit(commit) with
+                {
+                    Input = input.ToRecord(context, stored.Input, commit),
+                }
+                : null;
     }
-
-    public static StackChangeOutcome.Conflict CreateConflict(string stack) =>
-        new($"Stack {stack} or its source has changed meanwhile. Try again.");
-
-    private static GitUrl ParseUrl(GitSource source) => GitUrl.TryParse(source.Settings.Url)!;
 
     private static void Record(Transaction tx, GitSource source, GitCommit commit, StackChangeOutcome outcome)
     {
         if (outcome is StackChangeOutcome.DeploymentStarted started)
-            tx.Put(tx.State.Find(started.DeploymentId)! with { Commit = commit.Id, Message = commit.Subject });
+            tx.Put(
+                tx.State.Find(started.DeploymentId)! with
+                {
+                    Commit = commit.Id,
+                    Message = commit.Subject,
+                    BuildJob = source.FindBuildJob(),
+                }
+            );
         tx.Put(
             source with
             {
@@ -165,16 +184,14 @@ internal sealed class CommitDeployer(
         );
     }
 
-    private async Task<(DeployRequest Request, List<string> Notes)> ReadAsync(
+    private async Task<(DeployRequest Request, List<string> Notes)> CreateRequestAsync(
         GitSource source,
-        GatheredComposeBundle gathered,
-        string root,
+        CommitFiles files,
         bool isDryRun,
         CancellationToken ct
     )
     {
-        var settings = source.Settings;
-        var folder = gathered.Bundle.ProjectDirectory!;
+        var (settings, gathered, root, folder) = (source.Settings, files.Gathered, files.Checkout.Root, files.Folder);
         var bundle = gathered.Bundle with
         {
             ComposeFiles =
@@ -186,17 +203,14 @@ internal sealed class CommitDeployer(
                     }
                 ),
             ],
-            ProjectDirectory = ShownRoot + folder[root.Length..],
+            ProjectDirectory = CommitCheckout.ShownRoot + folder[root.Length..],
+            BuiltImages = files.Images.GetImageIds(),
         };
         var request = new DeployRequest(bundle, !settings.KeepsServices, settings.IsStrict);
-        List<string> notes =
-        [
-            .. gathered.Notes.Select(note => note.Replace(root, ShownRoot, StringComparison.Ordinal)),
-        ];
-        if (gathered.Reading is not ComposeReadResult.ValidStack(var stack, _))
+        List<string> notes = [.. gathered.Notes.Select(files.Checkout.HideRoot)];
+        if (files.Stack is not { } stack)
             return (request, notes);
 
-        ThrowIfBuilt(stack);
         var scanner = new ProjectSourceScanner(
             folder,
             new ProjectBoundary(folder, home: null) { Root = root },
@@ -210,15 +224,16 @@ internal sealed class CommitDeployer(
                     Tree = found.Tree?.MarkTracked(_ => true),
                     Git = GitIgnoreReader.Read(root, Path.GetFullPath(found.Path, folder), found.Tree),
                     HasNoOwners = true,
-                    Problem = found.Problem?.Replace(root, ShownRoot, StringComparison.Ordinal),
+                    Problem = found.Problem is { } problem ? files.Checkout.HideRoot(problem) : null,
                 }
             );
         if (EncryptedMountCheck.FindProblem(stack, sources, scanner, folder) is { } encrypted)
             throw ApiProblemFactory.CreateRefused(encrypted);
         if (sources.Count == 0)
             return (request, notes);
+
         if (!isDryRun)
-            await files.AddMissingAsync(
+            await projectFiles.AddMissingAsync(
                 source.Stack,
                 sources.SelectMany(found => found.Tree?.GetChunks() ?? []),
                 scanner.ReadChunk,
@@ -226,50 +241,6 @@ internal sealed class CommitDeployer(
             );
         notes.AddRange(FindLfsWarnings(sources, scanner));
         return (request with { Sources = sources }, notes);
-    }
-
-    private async Task<GatheredComposeBundle> GatherAsync(
-        GitSource source,
-        string root,
-        GitCommit commit,
-        CancellationToken ct
-    )
-    {
-        var settings = source.Settings;
-        var options = new ComposeFileOptions(
-            settings.Files ?? [],
-            settings.EnvFiles ?? [],
-            settings.Profiles ?? [],
-            source.Stack,
-            settings.ProjectDirectory,
-            AllowsOutside: false
-        )
-        {
-            StoredVariables = cipher.OpenVariables(store.Current, source.Stack),
-        };
-        try
-        {
-            var confined = ProjectEnvironment.CreateConfined(root);
-            var environment = confined with
-            {
-                Variable = name => name == CommitInputHasher.CommitVariable ? commit.Id : confined.Variable(name),
-            };
-            return await new ComposeBundleGatherer(environment).GatherWholeAsync(options, ct);
-        }
-        catch (Exception ex) when (ex is ProjectException or ArgumentException or IOException)
-        {
-            var text = string.Join(' ', [ex.Message, .. (ex as ProjectException)?.Details ?? []]);
-            throw ApiProblemFactory.CreateRefused(text.Replace(root, ShownRoot, StringComparison.Ordinal));
-        }
-    }
-
-    // Otherwise the stack would name the commit, but run an image of older code.
-    private static void ThrowIfBuilt(StackSpec stack)
-    {
-        if (stack.Services.FirstOrDefault(service => service.Build is { IsOnlySource: true }) is { } built)
-            throw ApiProblemFactory.CreateRefused(
-                $"Service '{built.Name}' has 'build' and no image, but the cluster does not build. Build and push the image in CI, and name it under 'image' with the tag ${{GANTRY_COMMIT}}."
-            );
     }
 
     // source: https://github.com/git-lfs/git-lfs/blob/main/docs/spec.md

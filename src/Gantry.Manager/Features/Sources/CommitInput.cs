@@ -12,7 +12,7 @@ using Gantry.Model.Stacks;
 namespace Gantry.Manager.Features.Sources;
 
 /// <summary>The input of one commit, compared with what its source has deployed before.</summary>
-/// <param name="stack">The stack of the commit, with normalized image names.</param>
+/// <param name="stack">The stack of the commit, with normalized image names, and without the services that the cluster builds.</param>
 /// <param name="files">The hashes of its files.</param>
 /// <param name="waits">Whether a missing image is an <see cref="ImageMissingException"/>.</param>
 internal sealed class CommitInput(

@@ -50,7 +50,7 @@ internal sealed class CommitInputHasher(string root, Bundle bundle, StackSpec st
             JsonSerializer.Serialize(
                 request with
                 {
-                    Bundle = values,
+                    Bundle = values with { BuiltImages = request.Bundle.BuiltImages },
                     Strict = false,
                     // A new pattern in .gitignore changes no mounted file.
                     Sources = request.Sources?.Select(source => source with { Git = null }).ToList(),
@@ -60,6 +60,7 @@ internal sealed class CommitInputHasher(string root, Bundle bundle, StackSpec st
         ]);
         var builds = stack
             .Services.Where(service => service.Build is not null && !PreDeployJob.Matches(service))
+            .ExceptBy(request.Bundle.BuiltImages.Keys, service => service.Name)
             .Select(service => new SourceBuild(service.Name, HashBuild(service, ct)));
         try
         {

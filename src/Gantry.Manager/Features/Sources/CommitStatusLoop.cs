@@ -16,7 +16,7 @@ namespace Gantry.Manager.Features.Sources;
 internal sealed class CommitStatusLoop(
     StateStore store,
     DataKeyCipher cipher,
-    CommitDeployer deployer,
+    CommitReader reader,
     TimeProvider time,
     ILogger<CommitStatusLoop> log
 ) : SnapshotLoop(store, time, log)
@@ -81,7 +81,7 @@ internal sealed class CommitStatusLoop(
             status.Outcome == CommitOutcome.Deployed ? CommitStatusRules.FindUrl(Store.Current, source.Stack) : null;
         try
         {
-            var client = new CommitStatusClient(deployer.OpenCredentials(source).StatusToken!, Time);
+            var client = new CommitStatusClient(reader.OpenCredentials(source).StatusToken!, Time);
             await client.PostAsync(source.Reporting!, source.Stack, status, link, ct);
         }
         catch (GitException ex) when (ex.IsPermanent && !isCurrent)

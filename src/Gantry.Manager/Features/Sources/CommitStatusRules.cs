@@ -37,7 +37,7 @@ internal static class CommitStatusRules
     {
         if (source.Refusal is not null)
             return CommitOutcome.Refused;
-        if (source.Wait is not null)
+        if (source is { Wait: not null } or { Build.Stage: CommitBuildStage.Building or CommitBuildStage.Deferred })
             return CommitOutcome.Pending;
         var last = SourceStateReader.FindLastRelease(state, source.Stack);
         if (last is { Kind: DeploymentTrigger.Rollback })

@@ -25,6 +25,8 @@ internal sealed class GitClient(
     /// <summary>The limit for a download, and for the files of a commit.</summary>
     public const long MaxBytes = 256 << 20;
 
+    public const string BranchPrefix = "refs/heads/";
+
     private const int MaxMemoryKibibytes = 2 << 20;
     private const int MaxErrorLength = 600;
     private const string HostAlias = "git-server";
@@ -85,6 +87,25 @@ internal sealed class GitClient(
                 $"{origin} has both a branch and a tag '{name}'. Choose with --ref {refs[0]} or --ref {refs[1]}."
             ),
         };
+    }
+
+    /// <returns>The commit of each branch by its short name, and the name of the default branch if the server tells it.</returns>
+    public async Task<(Dictionary<string, string> Commits, string? Default)> ListBranchesAsync(CancellationToken ct)
+    {
+        const string DefaultPrefix = $"ref: {BranchPrefix}";
+        string[] arguments = ["ls-remote", "--symref", "--", origin.Text, "HEAD", $"{BranchPrefix}*"];
+        var (commits, defaultBranch) = (new Dictionary<string, string>(), (string?)null);
+        foreach (var line in (await RunAsync(repository: null, origin, arguments, ct)).Split('\n'))
+        {
+            if (line.Split('\t') is not [var target, var name])
+                continue;
+            if (name == "HEAD" && target.StartsWith(DefaultPrefix, StringComparison.Ordinal))
+                defaultBranch = target[DefaultPrefix.Length..];
+            else if (name.StartsWith(BranchPrefix, StringComparison.Ordinal) && target.All(char.IsAsciiHexDigit))
+                commits[name[BranchPrefix.Length..]] = target;
+        }
+
+        return (commits, defaultBranch);
     }
 
     /// <summary>Downloads one commit, if possible without its history, into a new repository. It is then <c>FETCH_HEAD</c>.</summary>

@@ -25,6 +25,9 @@ internal static class GitSettingsChanges
         ("--image-timeout", settings => $"{settings.ImageTimeout}"),
         ("--strict", settings => settings.IsStrict ? "true" : ""),
         ("--allow", settings => Join(settings.AllowRules)),
+        ("--previews", settings => $"{settings.Previews?.Branches}"),
+        ("--preview-domain", settings => $"{settings.Previews?.Domain}"),
+        ("--preview-limit", settings => $"{settings.Previews?.Limit}"),
     ];
 
     public static GitSettings Apply(GitSettings settings, UpdateSourceRequest update) =>

@@ -13,6 +13,7 @@ namespace Gantry.Manager.Features.Sources;
 /// <item>A repository is at most a deployer of its one stack, whoever has set it up.</item>
 /// <item>It deploys only while that user, its owner, may deploy the stack.</item>
 /// <item>Its own allow rules count only while its owner is an operator of the stack.</item>
+/// <item>A preview gets no rule that gives access to a node or to another stack.</item>
 /// </list>
 /// </remarks>
 internal static class SourceAccess
@@ -35,11 +36,13 @@ internal static class SourceAccess
         if (access < AccessLevel.Write)
             return null;
         var ownRules = access >= AccessLevel.Operate ? source.Settings.AllowRules : null;
+        var isPreview = state.IsPreview(source.Stack);
         return new Caller("git", AccessLevel.Write)
         {
             Stack = source.Stack,
             IsRepository = true,
-            AllowRules = [.. owner.AllowRules, .. ownRules ?? []],
+            IsPreview = isPreview,
+            AllowRules = [.. owner.AllowRules.Concat(ownRules ?? []).Where(rule => !isPreview || IsForPreviews(rule))],
         };
     }
 
@@ -61,6 +64,12 @@ internal static class SourceAccess
             ),
         ]);
     }
+
+    /// <summary>Whether an allow rule only says where code and images may come from.</summary>
+    public static bool IsForPreviews(string rule) =>
+        new[] { PrivilegeField.GitHost, PrivilegeField.GitRepository, PrivilegeField.ImageRegistry }.Any(field =>
+            rule.StartsWith($"{field}=", StringComparison.Ordinal)
+        );
 
     /// <returns>Null if the user was removed.</returns>
     private static Caller? FindOwner(Snapshot state, GitSource source)

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Sources.Previews;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
@@ -16,7 +17,9 @@ namespace Gantry.Manager.Features.Sources;
 internal sealed partial class SourceOperations(
     StateStore store,
     DataKeyCipher cipher,
+    CommitReader reader,
     CommitDeployer deployer,
+    PreviewSetup previews,
     SourcePollLoop polls,
     ControlOperationExecutor executor,
     TimeProvider time
@@ -42,7 +45,12 @@ internal sealed partial class SourceOperations(
         CancellationToken ct
     )
     {
+        ThrowIfPreview(store.Current, stack);
         var previous = store.Current.FindByName<GitSource>(stack);
+
+        // Only an update turns previews off, because that deletes their data.
+        if (previous?.Settings.Url == request.Settings.Url && request.Settings.Previews is null)
+            request = request with { Settings = request.Settings with { Previews = previous.Settings.Previews } };
         var source = await ConfigureAsync(
             previous ?? new GitSource(stack, new GitSettings(""), []),
             request,
@@ -55,14 +63,18 @@ internal sealed partial class SourceOperations(
             throw ApiProblemFactory.CreateRefused(
                 $"Stack {stack} follows its repository with {string.Join(" and ", dropped)}, which this deploy would reset. Repeat these options, or change single settings with 'gantry source update {stack}'."
             );
+        var setup = await previews.PrepareAsync(previous, source, call.Caller, ct);
         var report = await DeployAsync(
             source,
             condition,
             call,
-            context => ApplySettings(context, source, previous),
+            context => setup.ApplyTo(ApplySettings(context, source, previous)),
             ct
         );
-        return report with { Warnings = [.. GitSettingsChanges.Describe(before, source.Settings), .. report.Warnings] };
+        return report with
+        {
+            Warnings = [.. GitSettingsChanges.Describe(before, source.Settings), .. setup.Warnings, .. report.Warnings],
+        };
     }
 
     /// <summary>
@@ -77,11 +89,15 @@ internal sealed partial class SourceOperations(
     )
     {
         var (state, previous) = (store.Current, Get(store.Current, stack));
+        ThrowIfPreview(state, stack);
         if (update.AllowRemove?.Except(previous.Settings.AllowRules ?? []).ToList() is [var missing, ..])
             throw ApiProblemFactory.CreateRefused(
                 $"The source of stack {stack} has no rule '{missing}'. Show its rules with 'gantry source inspect {stack}'."
             );
-        var settings = GitSettingsChanges.Apply(previous.Settings, update);
+        var settings = GitSettingsChanges.Apply(previous.Settings, update) with
+        {
+            Previews = PreviewSetup.Apply(previous.Settings.Previews, update),
+        };
         var hasNewSelection = GitSettingsChanges.HasNewSelection(previous.Settings, settings);
 
         // Whoever chooses what is deployed must not get the rights of the previous owner.
@@ -96,16 +112,22 @@ internal sealed partial class SourceOperations(
             takesOver,
             ct
         );
-        if (hasNewSelection && !previous.IsPaused && state.FindStack(stack) is { IsStopped: false })
-            return await DeployAsync(source, condition, call, Prepare, ct);
-        return await SaveAsync(source, condition, call, Prepare, ct);
+        var setup = await previews.PrepareAsync(previous, source, call.Caller, ct);
+        var report =
+            hasNewSelection && !previous.IsPaused && state.FindStack(stack) is { IsStopped: false }
+                ? await DeployAsync(source, condition, call, Prepare, ct)
+                : await SaveAsync(source, condition, call, Prepare, ct);
+        return report with { Warnings = [.. setup.Warnings, .. report.Warnings] };
 
-        GitSource? Prepare(ChangeContext context) => AcceptImages(ApplySettings(context, source, previous), update);
+        GitSource? Prepare(ChangeContext context) =>
+            AcceptImages(setup.ApplyTo(ApplySettings(context, source, previous)), update);
     }
 
     /// <summary>Deploys the newest commit, even if it was tried before, or the source is paused.</summary>
+    /// <param name="rebuilds">Builds its images again, even if their contexts are unchanged.</param>
     public ValueTask<StackChangeReport> SyncAsync(
         string stack,
+        bool rebuilds,
         StackEtagPrecondition condition,
         RequestContext call,
         CancellationToken ct
@@ -123,7 +145,8 @@ internal sealed partial class SourceOperations(
                         UpdatedAt = context.Now,
                     }
                     : null,
-            ct
+            ct,
+            rebuilds
         );
     }
 
@@ -168,18 +191,27 @@ internal sealed partial class SourceOperations(
             ct
         );
 
-    /// <summary>Deletes the settings and the credentials. The stack keeps running.</summary>
+    /// <summary>Deletes the settings and the credentials. The stack keeps running, and its previews are removed.</summary>
     public ValueTask<GitSource> RemoveAsync(string stack, RequestContext call, CancellationToken ct) =>
         store.UpdateAsync(
             tx =>
             {
                 var source = Get(tx.State, stack);
+                ThrowIfPreview(tx.State, stack);
                 tx.Remove(source);
                 return Record(tx, source, call, SourceEventType.Removed, "ended");
             },
             call.IsDryRun,
             ct
         );
+
+    private static void ThrowIfPreview(Snapshot state, string stack)
+    {
+        if (state.FindStack(stack)?.Preview is { } preview)
+            throw ApiProblemFactory.CreateRefused(
+                $"Stack {stack} is a preview, and has the settings of its parent. Change them with 'gantry source update {preview.Parent}', or remove the preview with 'gantry stack rm {stack}'."
+            );
+    }
 
     /// <summary>Checks the settings, and returns the source with them.</summary>
     /// <param name="takesOver">Makes the caller its owner.</param>
@@ -198,7 +230,7 @@ internal sealed partial class SourceOperations(
             );
         var isSameUrl = previous.Settings.Url == settings.Url;
         var credentials = GitSettingsChanges.Apply(
-            isSameUrl ? deployer.OpenCredentials(previous) : new(),
+            isSameUrl ? reader.OpenCredentials(previous) : new(),
             request.Credentials
         );
         if (
@@ -305,7 +337,7 @@ internal sealed partial class SourceOperations(
         CancellationToken ct
     )
     {
-        using var git = deployer.Connect(source);
+        using var git = reader.Connect(source);
         var (stack, reference) = (source.Stack, await ResolveRefAsync(git, source, ct));
         return await executor.RunAsync(
             context =>
@@ -367,7 +399,7 @@ internal sealed partial class SourceOperations(
         if (source.IsPaused)
             yield return $"The source stays paused. To deploy new commits again: gantry source resume {stack}";
         if (
-            outcome is StackChangeOutcome.Unchanged
+            outcome is StackChangeOutcome.Unchanged { BuildingCommit: null }
             && SourceConditions.FindOutdatedBuild(store.Current, source) is { } build
         )
             yield return $"{build.Message} {build.Fix}";
@@ -378,18 +410,22 @@ internal sealed partial class SourceOperations(
         StackEtagPrecondition condition,
         RequestContext call,
         Func<ChangeContext, GitSource?> prepare,
-        CancellationToken ct
+        CancellationToken ct,
+        bool rebuilds = false
     )
     {
         try
         {
             var caller = SourceAccess.ResolveCaller(store.Current, source);
-            using var git = deployer.Connect(source);
+            using var git = reader.Connect(source);
             var reference = await ResolveRefAsync(git, source, ct);
-            var checkout = await deployer.CheckOutAsync(git, source, reference, ct);
+            var checkout = await reader.CheckOutAsync(git, source, reference, ct);
             var report = await deployer.DeployAsync(
                 source,
-                checkout,
+                checkout with
+                {
+                    IsRebuild = rebuilds,
+                },
                 condition,
                 call with
                 {

@@ -36,7 +36,7 @@ internal sealed class SourcePollLoop(
     {
         var now = Time.GetUtcNow();
         List<(GitSource Source, DateTimeOffset DueAt)> idle = [];
-        foreach (var source in state.GetAll<GitSource>().Where(source => !source.IsPaused))
+        foreach (var source in state.GetAll<GitSource>().Where(source => !SourceStateReader.IsPaused(state, source)))
         {
             if (_polls.GetValueOrDefault(source.Stack) is not { Work.IsCompleted: false })
                 idle.Add((source, await GetDueTimeAsync(state, source, now)));

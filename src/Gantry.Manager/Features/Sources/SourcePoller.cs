@@ -1,10 +1,13 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Images;
+using Gantry.Manager.Features.Sources.Previews;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
+using Gantry.Model;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
+using Gantry.Model.Ids;
 using Gantry.Model.Sources;
 
 namespace Gantry.Manager.Features.Sources;
@@ -12,8 +15,10 @@ namespace Gantry.Manager.Features.Sources;
 /// <summary>Makes one poll of a repository, and deploys a new commit to the stacks that follow it.</summary>
 internal sealed class SourcePoller(
     StateStore store,
+    CommitReader reader,
     CommitDeployer deployer,
     ImageDigestLookup images,
+    IdGenerator ids,
     TimeProvider time
 )
 {
@@ -42,21 +47,24 @@ internal sealed class SourcePoller(
         var remaining = new Queue<GitSource>(sources);
         try
         {
-            using var git = deployer.Connect(sources[0]);
+            using var git = reader.Connect(sources[0]);
             newest = await git.ResolveAsync(sources[0].PinnedRef ?? sources[0].Settings.Ref, ct);
-            (GitCommit Commit, string Root)? checkout = null;
+            CommitCheckout? checkout = null;
             for (; remaining.TryPeek(out var source); remaining.Dequeue())
             {
                 var call = new RequestContext(SourceAccess.ResolveCaller(store.Current, source))
                 {
                     IsUnattended = true,
                 };
+                if (source.Settings.Previews is not null)
+                    await UpdatePreviewsAsync(git, source, ct);
+
                 var isDue = await IsDueAsync(source, newest.Value.Commit, ct);
                 if (isDue && !MustWait(store.Current, source.Stack, time.GetUtcNow()))
                 {
-                    checkout ??= await deployer.CheckOutAsync(git, source, newest.Value.Ref, ct);
-                    await DeployAsync(source, checkout.Value, call, ct);
-                    continue;
+                    checkout ??= await reader.CheckOutAsync(git, source, newest.Value.Ref, ct);
+                    if (await DeployAsync(source, checkout, call, ct))
+                        continue;
                 }
 
                 if (isDue)
@@ -75,29 +83,11 @@ internal sealed class SourcePoller(
         return waiting;
     }
 
-    // A commit that waits is downloaded again only when its images are there, or its time is over.
-    private async Task<bool> IsDueAsync(GitSource source, string commit, CancellationToken ct) =>
-        source.Commit?.Id != commit
-        || source.HasNewSettings
-        || source.FindDeadline() <= time.GetUtcNow()
-        || (source.Wait is { } wait && (await images.FindAsync(wait.Images, source.Stack, [], ct)).Problems.Count == 0);
-
-    private Task RecordAsync(GitSource source, Exception failure, string? commit, CancellationToken ct)
-    {
-        // A refused commit is not tried again, so only a failure that would recur refuses it.
-        var wouldRecur = failure is GitException { IsPermanent: true };
-        if (!wouldRecur || commit is null)
-            return RecordFailureAsync(source, failure.Message, ct);
-
-        // The checkout was for another stack. This one has deployed or refused the commit already.
-        if (commit == source.Commit?.Id && source is { HasNewSettings: false, Wait: null })
-            return Task.CompletedTask;
-        return RecordRefusalAsync(source, new GitCommit(commit, ""), failure.Message, ct);
-    }
-
-    private async Task DeployAsync(
+    /// <summary>Deploys a commit, or records why it was not deployed.</summary>
+    /// <returns>False if the stack or its source has changed meanwhile, so that the next poll must decide.</returns>
+    public async Task<bool> DeployAsync(
         GitSource source,
-        (GitCommit Commit, string Root) checkout,
+        CommitCheckout checkout,
         RequestContext call,
         CancellationToken ct
     )
@@ -110,25 +100,14 @@ internal sealed class SourcePoller(
                 StackEtagPrecondition.None,
                 call,
                 context =>
-                    MustWait(context.Tx.State, source.Stack, context.Now)
+                    call.IsUnattended && MustWait(context.Tx.State, source.Stack, context.Now)
                         ? null
                         : FindUnchanged(context.Tx.State, source),
                 ct
             );
-
-            // A user was faster. The next poll decides anew.
             if (report.Outcome is StackChangeOutcome.Conflict)
-                return;
-            if (report.Outcome.Dangers is [_, ..] dangers)
-            {
-                await RecordRefusalAsync(source, checkout.Commit, DescribeDangers(source.Stack, dangers), ct);
-                return;
-            }
-
-            ChangeResponseMapper.ThrowIfRefused(report);
-            var warnings = Summarize(report.GroupWarnings());
-            if (warnings.Count > 0)
-                await UpdateAsync(source, (_, current) => current with { Warnings = warnings }, ct);
+                return false;
+            await RecordOutcomeAsync(source, checkout.Commit, report, ct);
         }
         catch (ImageMissingException ex)
         {
@@ -140,13 +119,92 @@ internal sealed class SourcePoller(
         }
         catch (ApiProblemException ex) when (ex.Problem.Status < 500)
         {
-            await RecordRefusalAsync(
-                source,
-                checkout.Commit,
-                string.Join('\n', [ex.Message, .. ex.Problem.Problems ?? []]),
+            await RecordRefusalAsync(source, checkout.Commit, Describe(ex), ct);
+        }
+
+        return true;
+    }
+
+    /// <summary>Returns the reason that a source stores for a refusal.</summary>
+    public static string Describe(ApiProblemException refusal) =>
+        string.Join('\n', [refusal.Message, .. refusal.Problem.Problems ?? []]);
+
+    /// <summary>Stores the source with a commit that polls do not try again.</summary>
+    /// <param name="reason">Only its first line is shown to viewers, and in notifications.</param>
+    public static GitSource Refuse(
+        Transaction tx,
+        GitSource source,
+        GitCommit commit,
+        string reason,
+        DateTimeOffset now
+    )
+    {
+        var message =
+            $"Commit {commit} was not deployed to stack {source.Stack}. See why with: gantry source inspect {source.Stack}";
+        tx.AddEvent(new ClusterEvent(now, SourceEventType.Refused, message) { Stack = source.Stack });
+        source = source.WithCommit(commit) with { Refusal = new(Truncate(reason), now) };
+        tx.Put(source);
+        return source;
+    }
+
+    private async Task RecordOutcomeAsync(
+        GitSource source,
+        GitCommit commit,
+        StackChangeReport report,
+        CancellationToken ct
+    )
+    {
+        if (report.Outcome.Dangers is [_, ..] dangers)
+        {
+            await RecordRefusalAsync(source, commit, DescribeDangers(source.Stack, dangers), ct);
+            return;
+        }
+
+        ChangeResponseMapper.ThrowIfRefused(report);
+        var warnings = Summarize(report.GroupWarnings());
+        if (warnings.Count > 0 && report.BuildingCommit is null)
+            await UpdateAsync(
+                source with
+                {
+                    Commit = commit,
+                },
+                (_, current) => current with { Warnings = warnings },
                 ct
             );
-        }
+    }
+
+    // A commit that waits is downloaded again only when its images are there, or its time is over.
+    private async Task<bool> IsDueAsync(GitSource source, string commit, CancellationToken ct) =>
+        source.Commit?.Id != commit
+        || source is { HasNewSettings: true } or { Build.Stage: CommitBuildStage.Deferred }
+        || source.FindDeadline() <= time.GetUtcNow()
+        || (source.Wait is { } wait && (await images.FindAsync(wait.Images, source.Stack, [], ct)).Problems.Count == 0);
+
+    private Task RecordAsync(GitSource source, Exception failure, string? commit, CancellationToken ct)
+    {
+        // A refused commit is not tried again, so only a failure that would recur refuses it.
+        var wouldRecur = failure is GitException { IsPermanent: true };
+        if (!wouldRecur || commit is null)
+            return RecordFailureAsync(source, failure.Message, ct);
+
+        // The checkout was for another stack. This one has deployed or refused the commit already.
+        if (
+            commit == source.Commit?.Id
+            && source is { HasNewSettings: false, Wait: null, Build: not { Stage: CommitBuildStage.Deferred } }
+        )
+            return Task.CompletedTask;
+        return RecordRefusalAsync(source, new GitCommit(commit, ""), failure.Message, ct);
+    }
+
+    private async Task UpdatePreviewsAsync(GitClient git, GitSource source, CancellationToken ct)
+    {
+        var branches = await PreviewBranches.ListAsync(git, source, ct);
+        await UpdateAsync(
+            source,
+            (tx, current) =>
+                PreviewReconciler.Apply(new ChangeContext(tx, Actor.Manager, time.GetUtcNow(), ids), current, branches),
+            ct
+        );
     }
 
     // Abandoned data is a danger only while no person attends, so the command alone confirms it.
@@ -180,13 +238,9 @@ internal sealed class SourcePoller(
                         SourceEventType.Waiting,
                         Truncate($"Commit {commit} of stack {source.Stack} waits for {names}.")
                     );
-                return current with
+                return current.WithCommit(commit) with
                 {
-                    Commit = commit,
-                    HasNewSettings = false,
                     Wait = new(missing.Images, missing.Message, earlier?.Since ?? now),
-                    Refusal = null,
-                    FetchFailure = null,
                 };
             },
             ct
@@ -194,27 +248,7 @@ internal sealed class SourcePoller(
     }
 
     private Task RecordRefusalAsync(GitSource source, GitCommit commit, string reason, CancellationToken ct) =>
-        UpdateAsync(
-            source,
-            (tx, current) =>
-            {
-                AddEvent(
-                    tx,
-                    source,
-                    SourceEventType.Refused,
-                    $"Commit {commit} was not deployed to stack {source.Stack}. See why with: gantry source inspect {source.Stack}"
-                );
-                return current with
-                {
-                    Commit = commit,
-                    HasNewSettings = false,
-                    Wait = null,
-                    Refusal = new(Truncate(reason), time.GetUtcNow()),
-                    FetchFailure = null,
-                };
-            },
-            ct
-        );
+        UpdateAsync(source, (tx, current) => Refuse(tx, current, commit, reason, time.GetUtcNow()), ct);
 
     private Task RecordFailureAsync(GitSource source, string reason, CancellationToken ct) =>
         source.FetchFailure?.Message == Truncate(reason)
@@ -255,8 +289,11 @@ internal sealed class SourcePoller(
     private void AddEvent(Transaction tx, GitSource source, string type, string message) =>
         tx.AddEvent(new ClusterEvent(time.GetUtcNow(), type, message) { Stack = source.Stack });
 
+    // Users, polls and builds change a source. Neither may undo what another has done since it has read the source.
     private static GitSource? FindUnchanged(Snapshot state, GitSource source) =>
-        state.FindByName<GitSource>(source.Stack) is { } current && current.UpdatedAt == source.UpdatedAt
+        state.FindByName<GitSource>(source.Stack) is { } current
+        && (current.UpdatedAt, current.Commit?.Id, current.Build?.Operation)
+            == (source.UpdatedAt, source.Commit?.Id, source.Build?.Operation)
             ? current
             : null;
 

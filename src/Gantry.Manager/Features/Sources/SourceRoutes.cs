@@ -60,12 +60,14 @@ internal sealed class SourceRoutes(StateStore store, SourceOperations sources, S
             request =>
                 sources.SyncAsync(
                     request.Http.GetRouteText("name"),
+                    request.Http.GetQueryFlag("rebuild"),
                     request.StackCondition,
                     request.Context,
                     request.Aborted
                 ),
             ApiRouteTable.CreationHeaders,
-            ApiRouteTable.FilesQuery
+            ApiRouteTable.FilesQuery,
+            ("rebuild", "With true, the images that the cluster builds are built again, without the cache.")
         );
         Map(
             SourceApi.Poll,
@@ -143,6 +145,22 @@ internal sealed class SourceRoutes(StateStore store, SourceOperations sources, S
         {
             PostsStatuses = source.Reporting is not null,
             StatusProblem = source.Reporting?.Problem,
+            IsBuilding = source.Build is { Stage: CommitBuildStage.Building },
+            BuildJob = source.FindBuildJob(),
+            IsAccepted =
+                source
+                    is {
+                        Commit: not null,
+                        Refusal: null,
+                        Wait: null,
+                        Build: null or { Stage: CommitBuildStage.Ended }
+                    },
+            DeploymentId = state
+                .GetDeployments(source.Stack)
+                .LastOrDefault(d => d.Commit is { } id && id == source.Commit?.Id)
+                ?.Id,
+            Preview = state.FindStack(source.Stack)?.Preview,
+            PreviewProblem = source.PreviewProblem,
         };
     }
 }

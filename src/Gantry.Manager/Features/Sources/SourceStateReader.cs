@@ -1,3 +1,4 @@
+using Gantry.Manager.Features.Sources.Builds;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
@@ -14,8 +15,18 @@ internal static class SourceStateReader
     public static (string State, string? Problem) Read(Snapshot state, GitSource source)
     {
         var found = ReadCommit(state, source);
-        return source.IsPaused ? ("paused", source.PauseReason?.Message ?? found.Problem) : found;
+        if (source.IsPaused)
+            return ("paused", source.PauseReason?.Message ?? found.Problem);
+        return IsPaused(state, source) ? ("paused", "The source of its parent is paused.") : found;
     }
+
+    /// <summary>Whether new commits are not deployed. Previews pause with their parent.</summary>
+    public static bool IsPaused(Snapshot state, GitSource source) =>
+        source.IsPaused
+        || (
+            state.FindStack(source.Stack)?.Preview is { } preview
+            && state.FindByName<GitSource>(preview.Parent) is not { IsPaused: false }
+        );
 
     /// <summary>Returns the state of the last commit that was accepted.</summary>
     public static (string State, string? Problem) ReadDeployed(Snapshot state, GitSource source) =>
@@ -42,7 +53,19 @@ internal static class SourceStateReader
             return ("refused", refusal.Message);
         if (SourceConditions.FindWait(source) is { } wait)
             return ("waiting", wait.Message);
-        return ReadDeployed(state, source);
+        if (source.Build is { Stage: CommitBuildStage.Building } build)
+            return (
+                "building",
+                build.Job is null && BuildQueue.FindTurn(state, source) is null
+                    ? "The build waits for a builder that is ready and free."
+                    : null
+            );
+        if (source.Build is { Stage: CommitBuildStage.Deferred })
+            return (
+                "waiting",
+                $"Commit {source.Commit} waits until the stack runs, and its last deployment has ended."
+            );
+        return source.Commit is null ? ("deploying", null) : ReadDeployed(state, source);
     }
 
     private static (string State, string? Problem) ReadRelease(Snapshot state, GitSource source, Stack stack)

@@ -1,3 +1,6 @@
+using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.Features.Sources.Builds;
+using Gantry.Manager.Features.Sources.Previews;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
 using Microsoft.Extensions.DependencyInjection;
@@ -9,7 +12,13 @@ internal static class SourcesFeature
 {
     public static IServiceCollection AddSources(this IServiceCollection services) =>
         services
+            .AddSingleton<CommitReader>()
             .AddSingleton<CommitDeployer>()
+            .AddSingleton<BuildSecretReader>()
+            .AddSingleton<CommitImageBuilder>()
+            .AddSingleton<INodeOperationHandler, BuildHandler>()
+            .AddSingleton<PreviewSetup>()
+            .AddSingleton<LeaderLoop, SourceCleanupLoop>()
             .AddSingleton<SourceOperations>()
             .AddSingleton<SourcePoller>()
             .AddSingleton<SourcePollLoop>()

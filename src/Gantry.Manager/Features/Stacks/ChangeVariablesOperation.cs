@@ -5,6 +5,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Stacks;
@@ -34,6 +35,48 @@ internal sealed partial class ChangeVariablesOperation(
             change = change with { Set = Apply(new(change.Set), import.Variables) };
         }
 
+        return change.ForPreviews
+            ? await executor.RunAsync(context => ChangeForPreviews(context, name, change), call, ct)
+            : await ChangeAsync(name, change, condition, call, ct);
+    }
+
+    // Their sources deploy the previews again.
+    private StackChangeOutcome ChangeForPreviews(ChangeContext context, string name, ChangeVariablesRequest change)
+    {
+        var state = context.Tx.State;
+        if (state.FindStack(name) is not { IsRemoved: false, Preview: null })
+            return new StackChangeOutcome.NotFound(
+                $"There is no stack '{name}' that can have previews. Name their parent."
+            );
+
+        var before = cipher.OpenVariables(state, StackPreview.GetEnvironmentName(name));
+        if ((Validate(change, before) ?? ValidateSize(Apply(change, before))) is { } problem)
+            return new StackChangeOutcome.Rejected(problem);
+
+        context.StoreVariables(cipher, name, Apply(change, before), forPreviews: true);
+        foreach (
+            var source in state
+                .GetPreviews(name)
+                .Select(preview => state.FindByName<GitSource>(preview.Name))
+                .OfType<GitSource>()
+        )
+            context.Tx.Put(
+                source.RequestReread(context.Now) with
+                {
+                    Input = source.Input is { } input ? input with { Hash = "" } : null,
+                }
+            );
+        return new StackChangeOutcome.Unchanged(name);
+    }
+
+    private async ValueTask<StackChangeReport> ChangeAsync(
+        string name,
+        ChangeVariablesRequest change,
+        StackEtagPrecondition condition,
+        RequestContext call,
+        CancellationToken ct
+    )
+    {
         var state = executor.State;
         var before = cipher.OpenVariables(state, name);
         if ((StackAdmissionChecks.ValidateName(name) ?? Validate(change, before)) is { } invalid)

@@ -34,18 +34,25 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
             };
 
         var bundle = WithStoredVariables(state, name, request.Bundle);
-        request = request with { Bundle = changeBundle?.Invoke(bundle) ?? bundle };
+        var preview = state.FindStack(name)?.Preview;
+        request = request with
+        {
+            Bundle = WithPreviewVariables(state, preview, changeBundle?.Invoke(bundle) ?? bundle),
+        };
         var outcome = UploadedComposeReader.Read(name, request.Bundle);
         if (outcome is ComposeReadOutcome.Invalid invalid)
             return new StackChangeOutcome.InvalidCompose(invalid.Problems);
 
         var compose = (ComposeReadOutcome.ParsedCompose)outcome;
         var stack = addresses.Normalize(FileCommandStarter.Narrow(compose.Stack, request)) with { Name = name };
+        if (preview is not null && FindPreviewProblems(state, preview, stack) is [_, ..] problems)
+            return StackChangeOutcome.Rejected.FromProblems(problems);
+
         var parsed = new ParsedDeploy(
             deployed is null ? request : UploadedImageSelector.WithoutOutdatedImages(state, stack, request),
             compose with
             {
-                Stack = stack,
+                Stack = preview is null ? stack : PreviewRules.Confine(stack),
             },
             deployed,
             state.GetEnvironment(name).Version
@@ -80,6 +87,24 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
         var variables = cipher.OpenVariables(state, stack);
         return bundle with { StoredVariables = variables.Count == 0 ? null : variables };
     }
+
+    private Bundle WithPreviewVariables(Snapshot state, StackPreview? preview, Bundle bundle) =>
+        preview is null
+            ? bundle
+            : bundle with
+            {
+                StoredVariables = cipher.AddPreviewVariables(state, preview, bundle.StoredVariables),
+            };
+
+    // A deploy would end the removal, and bring the preview back without its source.
+    private static List<string> FindPreviewProblems(Snapshot state, StackPreview preview, StackSpec stack) =>
+        state.FindStack(stack.Name)!.IsRemoved
+            ? [$"The preview {stack.Name} is being removed. Push to its branch to get a new one."]
+            : [.. PreviewRules.FindProblems(preview, stack)];
+
+    /// <summary>Returns the variables that the previews of a stack share.</summary>
+    public DeployInputs GetPreviewInputs(string stack) =>
+        new(cipher.OpenVariables(store.Current, StackPreview.GetEnvironmentName(stack)), [], [], null);
 
     public DeployInputs GetInputs(string stack)
     {

@@ -3,6 +3,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Images;
 using Gantry.Model.Services;
+using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 using Gantry.Wire;
 
@@ -52,7 +53,10 @@ internal static class ImageDigestPinner
         var service = state.FindService(request.Stack.Name, spec.Name);
         var previous = InheritedImageFinder.Find(state, request.Stack.Name, spec.Name, name, request.Origin);
         if (UploadedImageSelector.Select(state, service, previous, spec, request) is { } upload)
-            return WithImage(WithInputHash(spec, previous, upload, request), new ResolvedImage(name, UploadId: upload));
+        {
+            var built = WithPlatform(state, WithInputHash(spec, previous, upload, request), previous, upload);
+            return WithImage(built, new ResolvedImage(name, UploadId: upload));
+        }
 
         // A digest is kept until the name changes, so deploying the same file again changes nothing.
         var kept = new ResolvedImage(name, previous?.Container.ImageDigest);
@@ -91,6 +95,20 @@ internal static class ImageDigestPinner
         var recorded = previous?.Container.BuiltImage == upload ? previous.Build?.InputHash : null;
         var hash = request.BuiltImages.ContainsKey(spec.Name) ? sent ?? recorded : recorded ?? sent;
         return spec with { Build = spec.Build with { InputHash = hash } };
+    }
+
+    // The cluster builds an image for one architecture. Its tag names that, until a later commit is built.
+    private static ServiceSpec WithPlatform(Snapshot state, ServiceSpec spec, ServiceSpec? previous, string upload)
+    {
+        if (
+            spec.Placement.Platform is not null
+            || state.FindRegistryImage(upload) is not { } manifest
+            || !ClusterBuild.IsBuilt(manifest)
+        )
+            return spec;
+
+        var platform = ClusterBuild.FindPlatform(manifest) ?? previous?.Placement.Platform;
+        return spec with { Placement = spec.Placement with { Platform = platform } };
     }
 
     private static ServiceSpec WithImage(ServiceSpec spec, ResolvedImage image) =>

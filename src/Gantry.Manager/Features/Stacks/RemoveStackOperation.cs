@@ -28,6 +28,7 @@ internal sealed class RemoveStackOperation(ControlOperationExecutor executor)
             return NotFoundErrors.CreateForStack(name);
         if (condition.Check(name, stack) is { } conflict)
             return new StackChangeOutcome.PreconditionFailed(conflict);
+        volumes |= stack.Preview is not null;
         if (stack.IsRemoved && (!volumes || stack.RemovesVolumes))
             return context.ReportUnchanged(name, service: null, $"Stack '{name}' is already being removed.");
 
@@ -41,10 +42,12 @@ internal sealed class RemoveStackOperation(ControlOperationExecutor executor)
             .Where(ProjectVolumeName.HoldsFolder)
             .ToList();
         List<string> warnings = [];
-        if (volumes && kept.Count > 0)
+        if (volumes && kept.Count > 0 && stack.Preview is null)
             warnings.Add(ProjectVolumeName.DescribeKept(kept));
         if (volumes && DescribeStoredValues(context.Tx.State, name) is { } values)
             warnings.Add(values);
+        if (context.Tx.State.GetPreviews(name).Select(preview => preview.Name).ToList() is [_, ..] previews)
+            warnings.Add($"Its previews are deleted with their volumes: {string.Join(", ", previews)}.");
         return context.RemoveStack(stack, volumes) with { Warnings = warnings };
     }
 

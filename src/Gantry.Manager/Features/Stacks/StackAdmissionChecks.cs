@@ -100,7 +100,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
             yield return $"Service '{service.Name}' cannot have {service.Replicas} replicas: use 0 to {ServiceSpec.MaxReplicas}.";
     }
 
-    // The cluster does not build images, so the client must have built them.
+    // The client or a git source must have built the images before.
     private static IEnumerable<string> ValidateSources(StackSpec stack)
     {
         foreach (var service in stack.Services.Where(s => s.Container.BuiltImage is null))

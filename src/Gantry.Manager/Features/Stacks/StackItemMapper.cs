@@ -4,6 +4,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
+using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 
@@ -15,7 +16,11 @@ internal static class StackItemMapper
     public static StackItem ToItem(Snapshot state, Stack stack)
     {
         var (services, desired, inService, crashLooping, isHealthy) = (0, 0, 0, 0, stack.Failure is null);
-        foreach (var service in state.GetServices(stack.Name).Where(s => !JobRunQueries.IsFinishedCommand(state, s)))
+        foreach (
+            var service in state
+                .GetServices(stack.Name)
+                .Where(s => !JobRunQueries.IsFinishedCommand(state, s) && !ClusterBuild.IsJob(s))
+        )
         {
             var count = ReplicaCounts.FromService(state, service);
             services++;
@@ -28,7 +33,7 @@ internal static class StackItemMapper
         var newest = state.GetDeployments(stack.Name).LastOrDefault();
         return new StackItem(
             stack.Name,
-            GetState(stack, newest, crashLooping > 0, isHealthy),
+            FindStateBeforeFirstDeploy(state, stack) ?? GetState(stack, newest, crashLooping > 0, isHealthy),
             stack.Revision,
             services,
             desired,
@@ -78,6 +83,14 @@ internal static class StackItemMapper
                     last?.Reason
                 );
             });
+    }
+
+    // Such a stack has no services, so it must not count as running.
+    private static string? FindStateBeforeFirstDeploy(Snapshot state, Stack stack)
+    {
+        if (stack is not { Revision: 0, IsStopped: false } || state.FindByName<GitSource>(stack.Name) is not { } source)
+            return null;
+        return source is { Refusal: null, FetchFailure: null } ? "updating" : "degraded";
     }
 
     private static string GetState(Stack stack, Deployment? newest, bool isCrashLooping, bool isHealthy)

@@ -18,7 +18,13 @@ internal sealed class StackVariableRoutes(
             StackScopedRoleAccess.None,
             StackApi.GetInputs,
             "Returns the stored variables of a stack, and what a client needs to decide which images to build. The stack need not exist.",
-            (http, _) => Task.FromResult(reader.GetInputs(http.GetRouteText("name")))
+            (http, _) =>
+                Task.FromResult(
+                    http.GetQueryFlag("previews")
+                        ? reader.GetPreviewInputs(http.GetRouteText("name"))
+                        : reader.GetInputs(http.GetRouteText("name"))
+                ),
+            ("previews", "With true, returns only the variables that the previews of the stack share.")
         );
         routes.MapChange(
             StackApi.ChangeVariables,

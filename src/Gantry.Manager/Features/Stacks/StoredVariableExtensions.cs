@@ -19,21 +19,45 @@ internal static class StoredVariableExtensions
                 .ToDictionary()
             : [];
 
+    /// <summary>Adds the variables that all previews of a stack share, and those that name this one.</summary>
+    /// <param name="preview">Null adds none.</param>
+    /// <param name="own">They take precedence over the shared ones.</param>
+    public static Dictionary<string, string> AddPreviewVariables(
+        this DataKeyCipher cipher,
+        Snapshot state,
+        StackPreview? preview,
+        IReadOnlyDictionary<string, string>? own
+    )
+    {
+        var variables = own?.ToDictionary() ?? [];
+        if (preview is null)
+            return variables;
+
+        foreach (var (name, value) in cipher.OpenVariables(state, StackPreview.GetEnvironmentName(preview.Parent)))
+            variables.TryAdd(name, value);
+        variables[StackPreview.LabelVariable] = preview.Label;
+        variables[StackPreview.HostVariable] = preview.GetHost();
+        return variables;
+    }
+
     public static StackEnvironment GetEnvironment(this Snapshot state, string stack) =>
         state.FindByName<StackEnvironment>(stack) ?? new(stack, [], Version: 0);
 
     /// <summary>Replaces the variables of a stack, and records the names of those that have changed.</summary>
+    /// <param name="forPreviews">Replaces those that its previews share instead.</param>
     public static void StoreVariables(
         this ChangeContext context,
         DataKeyCipher cipher,
         string stack,
-        IReadOnlyDictionary<string, string> variables
+        IReadOnlyDictionary<string, string> variables,
+        bool forPreviews = false
     )
     {
-        var changed = ListDifferences(cipher.OpenVariables(context.Tx.State, stack), variables);
+        var name = forPreviews ? StackPreview.GetEnvironmentName(stack) : stack;
+        var changed = ListDifferences(cipher.OpenVariables(context.Tx.State, name), variables);
         if (changed is [])
             return;
-        var stored = context.Tx.State.GetEnvironment(stack);
+        var stored = context.Tx.State.GetEnvironment(name);
         var plain = JsonSerializer.SerializeToUtf8Bytes(
             variables,
             ApiJsonContext.Default.IReadOnlyDictionaryStringString
@@ -47,7 +71,7 @@ internal static class StoredVariableExtensions
         );
         context.RecordEvent(
             EventType.StackVariablesChanged,
-            $"{context.Actor} changed these variables of stack {stack}: {string.Join(", ", changed)}.",
+            $"{context.Actor} changed these variables of {(forPreviews ? "the previews of " : "")}stack {stack}: {string.Join(", ", changed)}.",
             stack
         );
     }

@@ -37,8 +37,11 @@ internal static class StackStatusMapper
             ],
             StackItemMapper.ListRevisions(state, stack.Name).FirstOrDefault(),
             volumes.SelectMany(volume => (DateTimeOffset?[])[volume.BackedUpAt, volume.DumpedAt]).Max(),
-            [.. volumes.Where(volume => volume.LacksBackup).Select(volume => volume.Name)]
-        );
+            [.. volumes.Where(volume => volume.LacksBackup && stack.Preview is null).Select(volume => volume.Name)]
+        )
+        {
+            Preview = stack.Preview,
+        };
     }
 
     private static ServiceStatus ToStatus(Snapshot state, Service service, DateTimeOffset now)

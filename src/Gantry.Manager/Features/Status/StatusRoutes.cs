@@ -40,7 +40,13 @@ internal sealed class StatusRoutes(
             {
                 ForStacks = StackScopedRoleAccess.Filtered,
                 IsServedWithoutLeader = true,
-                Query = [("stack", "Only return this stack, and the problems that it or the whole cluster has.")],
+                Query =
+                [
+                    (
+                        "stack",
+                        "Only return this stack and its previews, and the problems that it or the whole cluster has."
+                    ),
+                ],
                 Problems = [404],
             },
             (http, _) => ApiRouteTable.WriteAsync(http, Read(store.Current, http.GetQueryText("stack"), http.Caller))
@@ -49,7 +55,12 @@ internal sealed class StatusRoutes(
 
     private StatusReport Read(Snapshot state, string? name, Caller caller)
     {
-        var stacks = name is null ? state.Stacks.Where(stack => caller.CanSee(stack.Name)) : [state.ResolveStack(name)];
+        var stacks = name is null
+            ? state
+                .Stacks.Where(stack => caller.CanSee(stack.Name))
+                .OrderBy(stack => stack.Preview?.Parent ?? stack.Name, StringComparer.Ordinal)
+                .ThenBy(stack => stack.Preview is not null)
+            : state.GetPreviews(name).Where(stack => caller.CanSee(stack.Name)).Prepend(state.ResolveStack(name));
         var volumes = VolumeItemMapper.GetAll(state).ToLookup(volume => volume.Stack);
         var backups = BackupPlan
             .FindForServices(state, includesUnused: true)

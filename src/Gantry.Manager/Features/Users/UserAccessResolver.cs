@@ -13,7 +13,7 @@ internal static class UserAccessResolver
         if (credential.ExpiresAt <= now || CredentialRules.FindUser(state, credential) is not { } user)
             return null;
         var own = Resolve(state, user);
-        var limited = credential.Roles.Count == 0 ? own : Intersect(own, Resolve(user.Name, credential.Roles));
+        var limited = credential.Roles.Count == 0 ? own : Intersect(own, Resolve(state, user.Name, credential.Roles));
         return limited with
         {
             Credential = credential.Id,
@@ -25,9 +25,9 @@ internal static class UserAccessResolver
     public static Caller Resolve(Snapshot state, User user)
     {
         if (user.Groups.Count == 0)
-            return Resolve(user.Name, user.Roles) with { AllowRules = user.AllowRules };
+            return Resolve(state, user.Name, user.Roles) with { AllowRules = user.AllowRules };
         var groups = user.Groups.Select(state.FindUserGroup).OfType<UserGroup>().ToList();
-        return Resolve(user.Name, user.Roles.Concat(groups.SelectMany(g => g.Roles))) with
+        return Resolve(state, user.Name, user.Roles.Concat(groups.SelectMany(g => g.Roles))) with
         {
             AllowRules = [.. user.AllowRules, .. groups.SelectMany(g => g.AllowRules)],
         };
@@ -43,7 +43,7 @@ internal static class UserAccessResolver
             Role.Unrecognized or _ => AccessLevel.Self,
         };
 
-    private static Caller Resolve(string name, IEnumerable<RoleGrant> roles)
+    private static Caller Resolve(Snapshot state, string name, IEnumerable<RoleGrant> roles)
     {
         var (access, stacks) = (AccessLevel.Self, new Dictionary<string, AccessLevel>(StringComparer.Ordinal));
         foreach (var grant in roles)
@@ -52,6 +52,13 @@ internal static class UserAccessResolver
                 stacks[stack] = Max(stacks.GetValueOrDefault(stack), ToAccessLevel(grant.Role));
             else
                 access = Max(access, ToAccessLevel(grant.Role));
+        }
+
+        // A role in a stack also applies to its previews.
+        foreach (var stack in stacks.Count == 0 ? [] : state.Stacks)
+        {
+            if (stack.Preview is { } preview && stacks.TryGetValue(preview.Parent, out var inParent))
+                stacks[stack.Name] = Max(stacks.GetValueOrDefault(stack.Name), inParent);
         }
 
         return new Caller(name, access) { Stacks = stacks };

@@ -25,7 +25,9 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
             if (Service.FileSpec.Backup?.Schedule == BackupSettings.Off || Next.Backup?.Schedule == BackupSettings.Off)
                 return false;
             var hasDefault = State.FindByName<BackupSettings>(BackupSettings.Name)?.VolumeSchedule is not null;
-            return hasDefault || Service.FileSpec.Backup is not null || Next.Backup is not null;
+            return (hasDefault && !State.IsPreview(Service.Stack))
+                || Service.FileSpec.Backup is not null
+                || Next.Backup is not null;
         }
     }
 

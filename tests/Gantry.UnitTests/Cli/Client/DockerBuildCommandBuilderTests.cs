@@ -149,7 +149,7 @@ public sealed class DockerBuildCommandBuilderTests
             .AssertAccepted()
             .Services;
 
-        Assert.Equal(["c", "b", "a", "e"], ImageBuilder.SortByDependencies(services).Select(s => s.Name));
+        Assert.Equal(["c", "b", "a", "e"], BuildOrder.Sort(services).Select(s => s.Name));
     }
 
     [Fact]

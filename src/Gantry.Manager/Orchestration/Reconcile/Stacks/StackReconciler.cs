@@ -286,7 +286,8 @@ internal static class StackReconciler
         )
             tx.Put(network with { IsRemoved = true });
         ForgetUnusedNetworks(tx);
-        KeepProjectVolumes(tx, stack);
+        if (stack.Preview is null)
+            KeepProjectVolumes(tx, stack);
         if (!RemoveVolumes(tx, stack) || tx.IsFull)
             return [];
         foreach (var revision in tx.State.GetRevisions(stack.Name).ToList())
@@ -314,7 +315,10 @@ internal static class StackReconciler
         );
         foreach (var secret in removed.ToList())
             tx.Remove(secret);
-        if (!keepsData && tx.State.FindByName<StackEnvironment>(stack.Name) is { } environment)
+        string[] environments = keepsData ? [] : [stack.Name, StackPreview.GetEnvironmentName(stack.Name)];
+        foreach (
+            var environment in environments.Select(tx.State.FindByName<StackEnvironment>).OfType<StackEnvironment>()
+        )
             tx.Remove(environment);
     }
 

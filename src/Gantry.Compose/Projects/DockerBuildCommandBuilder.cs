@@ -3,13 +3,13 @@ using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
-namespace Gantry.Cli.Client;
+namespace Gantry.Compose.Projects;
 
 /// <summary>Builds the arguments of <c>docker build</c> from a service's <c>build</c> section. Pure.</summary>
 /// <param name="folder">The project folder; contexts and files are relative to it.</param>
 /// <param name="secrets">The stack's secrets by name.</param>
 /// <param name="images">Image names by service.</param>
-internal sealed class DockerBuildCommandBuilder(
+public sealed class DockerBuildCommandBuilder(
     string folder,
     IReadOnlyDictionary<string, SecretSpec> secrets,
     IReadOnlyDictionary<string, string> images

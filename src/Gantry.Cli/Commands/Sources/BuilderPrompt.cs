@@ -1,0 +1,29 @@
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Client.Routes;
+using Gantry.Model.Api;
+using Gantry.Model.Sources;
+
+namespace Gantry.Cli.Commands.Sources;
+
+/// <summary>Offers to let the only node of a cluster build. <c>--yes</c> is no answer.</summary>
+internal static class BuilderPrompt
+{
+    /// <returns>Whether the node has got its label.</returns>
+    public static async Task<bool> TryLabelAsync(CommandContext context, CancellationToken ct)
+    {
+        if ((await context.Api.CallAsync(NodeApi.List, ct)).Items is not [var node])
+            return false;
+
+        var question =
+            $"The repository has an image to build, and no node may build. {ClusterBuild.Consent} Let node {node.Name} build?";
+        if (!await context.Printer.ConfirmAsync(question, ct))
+            return false;
+
+        var update = new NodeUpdateRequest(
+            LabelAdd: new Dictionary<string, string> { [ClusterBuild.NodeLabel] = "true" }
+        );
+        await context.Api.CallAsync(NodeApi.Update.Bind(node.Name, update), ct);
+        return true;
+    }
+}

@@ -1,0 +1,90 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using Gantry.Manager.Changes;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.RegistryLogins;
+using Gantry.Manager.Features.Secrets;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Images;
+using Gantry.Model.Registries;
+using Gantry.Model.Secrets;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Manager.Features.Sources.Builds;
+
+/// <summary>Reads all that a build gets of the cluster: the values of <c>build.secrets</c>, and the registry logins.</summary>
+internal sealed class BuildSecretReader(StateStore store, DataKeyCipher cipher, ComposeBundleSecretReader files)
+{
+    private const string DockerHubKey = "https://index.docker.io/v1/";
+
+    /// <param name="built">The services that are built.</param>
+    /// <param name="bundle">With all variables, also the stored ones.</param>
+    /// <returns>The values by the names of their secrets.</returns>
+    /// <exception cref="ApiProblemException">A value is missing, or the caller may not use it.</exception>
+    public async Task<Dictionary<string, byte[]>> ReadAsync(
+        StackSpec stack,
+        IEnumerable<ServiceSpec> built,
+        Bundle bundle,
+        Caller caller,
+        CancellationToken ct
+    )
+    {
+        var names = built.SelectMany(service => service.Build!.Secrets).Select(secret => secret.Source).ToHashSet();
+
+        // The rules for secrets are those of a service that mounts them.
+        var container = new ContainerSpec("")
+        {
+            Secrets = [.. names.Select(name => new SecretOrConfigMount(name, name))],
+        };
+        var user = new StackSpec(stack.Name, [new ServiceSpec("build", container)], [], [])
+        {
+            Secrets = [.. stack.Secrets.Select(secret => secret with { GeneratedLength = null })],
+        };
+        var state = store.Current;
+        ApiProblemFactory.ThrowIfForbidden(caller.CheckCrossStackAccess(CrossStackReferenceFinder.Find(state, user)));
+
+        List<string> problems =
+        [
+            .. from secret in stack.Secrets
+            where secret.Driver is not null && names.Contains(secret.Name)
+            select $"A build cannot use secret {secret.Name}, which comes from a driver.",
+        ];
+        var values = await files.ReadAsync(user, bundle, problems, ct);
+        problems.AddRange(SecretVersionSelector.Validate(state, user, values));
+        if (problems.Count > 0)
+            throw ApiProblemFactory.CreateRefused(string.Join(' ', problems));
+
+        return names.ToDictionary(
+            name => name,
+            name =>
+                cipher.Open(
+                    values.FirstOrDefault(value => value.Name == name)?.Sealed
+                        ?? state.FindSecret(SecretKind.Secret, name)!.Sealed
+                )
+        );
+    }
+
+    /// <summary>Returns Docker's <c>config.json</c> with the logins that the pulls of a stack use.</summary>
+    public byte[] CreateDockerConfig(string stack)
+    {
+        var (state, logins) = (store.Current, new JsonObject());
+        foreach (var host in state.GetAll<StoredRegistryLogin>().Select(login => login.Host).Distinct())
+        {
+            // The stack's login may have been a token of one CI job.
+            var login = EncryptedRegistryLoginReader.Find(state, host, stack: null, cipher)
+                ?? EncryptedRegistryLoginReader.Find(state, host, stack, cipher);
+            if (login is null)
+                continue;
+
+            logins[host == ImageReferenceParser.DefaultHost ? DockerHubKey : host] = new JsonObject
+            {
+                ["auth"] = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{login.Username}:{login.Password}")),
+                ["identitytoken"] = login.IdentityToken,
+            };
+        }
+
+        return Encoding.UTF8.GetBytes(new JsonObject { ["auths"] = logins }.ToJsonString());
+    }
+}

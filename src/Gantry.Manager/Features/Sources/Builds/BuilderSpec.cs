@@ -1,0 +1,71 @@
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+using Gantry.Model.Settings;
+using Gantry.Model.Sources;
+
+namespace Gantry.Manager.Features.Sources.Builds;
+
+/// <summary>Describes the job that runs a build. Nothing of it comes from the repository. Pure.</summary>
+internal static class BuilderSpec
+{
+    /// <summary>Is in memory, and has the build's secrets and registry logins.</summary>
+    public const string SecretFolder = "/run/gantry";
+
+    /// <summary>Is on the cache volume.</summary>
+    public const string WorkFolder = "/var/lib/docker/gantry";
+
+    private const long MinMemoryBytes = 256 << 20;
+    private const long MaxProcesses = 4096;
+
+    /// <summary>The lowest weight that the kernel accepts.</summary>
+    private const long CpuShares = 2;
+
+    private const int FirstToBeKilled = 1000;
+
+    /// <param name="usage">What the node uses now.</param>
+    public static ServiceSpec Create(
+        string name,
+        string stack,
+        Node node,
+        NodeResourceUsage usage,
+        ClusterSettings settings
+    )
+    {
+        var memory = settings.BuildMemoryBytes > 0 ? settings.BuildMemoryBytes : ChooseMemory(node, usage);
+        var container = new ContainerSpec(settings.BuilderImage ?? ClusterBuild.DefaultBuilderImage)
+        {
+            Entrypoint = BuilderScripts.GetCommand("start"),
+            Command = [],
+            User = "0",
+            HealthCheck = new HealthCheck(["NONE"]),
+            CapAdd = ["SYS_ADMIN"],
+            SecurityOpt = ["seccomp=unconfined", "apparmor=unconfined", "label=disable", "systempaths=unconfined"],
+            Namespaces = new LinuxNamespaces { Network = "bridge", Cgroup = "private" },
+            Limits = new ComputeResources(MemoryBytes: memory, Pids: MaxProcesses),
+            Memory = new MemoryTuning { WithSwapBytes = memory, OomScoreAdj = FirstToBeKilled },
+            Cpu = new CpuTuning { Shares = CpuShares },
+            Mounts =
+            [
+                new Mount(MountType.Volume, ClusterBuild.GetCacheVolume(stack), "/var/lib/docker"),
+                new Mount(MountType.Tmpfs, null, SecretFolder),
+            ],
+        };
+        return new ServiceSpec(name, container, ServiceMode.ReplicatedJob)
+        {
+            Restart = new RestartPolicy(RestartCondition.None),
+            Placement = Placement.Anywhere with { Constraints = [FormatConstraint(node)] },
+        };
+    }
+
+    public static bool RunsOn(Service job, Node node) =>
+        job.Spec.Placement.Constraints.Contains(FormatConstraint(node));
+
+    private static string FormatConstraint(Node node) => $"node.id=={node.Id}";
+
+    // The rest leaves the services room to grow, and their files in the page cache.
+    private static long ChooseMemory(Node node, NodeResourceUsage usage)
+    {
+        var (total, free) = (node.Facts.MemoryBytes, node.Facts.MemoryBytes - usage.MemoryUsedBytes);
+        return Math.Max(MinMemoryBytes, Math.Min(total / 2, free / 4 * 3));
+    }
+}

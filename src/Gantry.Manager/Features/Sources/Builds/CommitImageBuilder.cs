@@ -1,0 +1,105 @@
+using System.Text;
+using Gantry.Compose.Projects;
+using Gantry.Manager.BlobStorage;
+using Gantry.Manager.Changes;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Images;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Sources;
+
+namespace Gantry.Manager.Features.Sources.Builds;
+
+/// <summary>Builds the missing images of a commit in a builder, and puts them into the cluster's registry.</summary>
+internal sealed class CommitImageBuilder(
+    StateStore store,
+    BuildSecretReader secrets,
+    BlobStore blobs,
+    PushLeases leases,
+    PushManifestOperation push
+)
+{
+    /// <param name="caller">The rights of the repository.</param>
+    /// <exception cref="BuildFailedException">A build has failed, or the registry is full.</exception>
+    public async Task BuildAsync(
+        BuilderSession builder,
+        CommitFiles files,
+        CommitBuild build,
+        Caller caller,
+        CancellationToken ct
+    )
+    {
+        if (files.Stack is not { } stack)
+            return;
+
+        var missing = files.Images.Missing.ToDictionary(image => image.Service.Name, image => image.Hash);
+        var services = files.ListBuilds();
+        var values = await secrets.ReadAsync(stack, services, files.ResolveVariables(), caller, ct);
+        await builder.SendSecretsAsync(values, secrets.CreateDockerConfig(stack.Name), ct);
+        await builder.SendFilesAsync(files.Checkout.Root, ct);
+
+        var (bases, folder) = (services.SelectMany(BuildOrder.ListBases).ToHashSet(), files.GetRelativeFolder());
+        try
+        {
+            foreach (var declared in services)
+            {
+                var service = build.IsRebuild
+                    ? declared with
+                    {
+                        Build = declared.Build! with { NoCache = true },
+                    }
+                    : declared;
+                if (bases.Contains(service.Name))
+                    await builder.BuildBaseAsync(stack, service, folder, ct);
+                if (!missing.TryGetValue(service.Name, out var hash))
+                    continue;
+
+                var manifest = await builder.BuildAsync(
+                    stack,
+                    bases.Contains(service.Name) ? declared : service,
+                    folder,
+                    ct
+                );
+                await ImportAsync(builder, stack.Name, ClusterBuild.FormatTag(hash, build.Architecture), manifest, ct);
+            }
+        }
+        catch (Exception ex) when (ex is BuildFailedException or RegistryException)
+        {
+            throw new BuildFailedException(
+                new SecretRedactor(values.Values.Select(Encoding.UTF8.GetString)).Redact(ex.Message)
+            );
+        }
+    }
+
+    // As in a push, only the blobs that the repository lacks are copied.
+    private async Task ImportAsync(BuilderSession builder, string stack, string tag, byte[] json, CancellationToken ct)
+    {
+        var repository = ClusterBuild.GetRepository(stack);
+        var manifest = ManifestDocument.Parse(repository, json, contentType: null, now: default);
+        var digests = manifest.GetBlobs().Skip(1).Select(blob => blob.Digest).ToList();
+        builder.Exported.UnionWith(digests);
+
+        leases.BeginUpload(repository);
+        try
+        {
+            foreach (var digest in digests.Where(digest => leases.TryHold(repository, digest) is null))
+            {
+                using var writer = blobs.CreateWriter();
+                await builder.ReadBlobAsync(
+                    digest,
+                    blob => writer.AppendAsync(blob, store.Current.Settings.RegistryMaxBytes, ct),
+                    ct
+                );
+                await leases.CommitAsync(repository, writer, digest);
+            }
+
+            await push.RunAsync(repository, tag, json, contentType: null, Actor.Manager, ct);
+        }
+        finally
+        {
+            leases.EndUpload(repository);
+            leases.Release(repository, [manifest.Descriptor.Digest, .. digests]);
+            leases.Collect(digests);
+        }
+    }
+}

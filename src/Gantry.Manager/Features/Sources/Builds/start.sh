@@ -1,0 +1,44 @@
+# The main process of a builder. It runs a Docker Engine inside the container, so that the container's limits apply to all of a
+# build: its steps, downloads and exports. The manager runs the other scripts with exec. They need only BusyBox.
+set -eu
+
+stop() {
+  killall -q docker-buildx dockerd || true
+  wait
+  rm -rf /var/lib/docker/gantry/files
+  exit "$1"
+}
+trap 'stop 0' TERM
+trap 'stop 1' USR1
+
+# The inner engine creates its cgroups below that of the container.
+for hierarchy in $(awk '$3 ~ /^cgroup/ { print $2 }' /proc/mounts); do
+  mount -o remount,bind,rw "$hierarchy"
+done
+
+# In cgroup v2, a group with processes cannot have children with controllers. source: moby, hack/dind
+if [ -f /sys/fs/cgroup/cgroup.controllers ]; then
+  mkdir /sys/fs/cgroup/init
+  until sed 's/[^ ]*/+&/g' /sys/fs/cgroup/cgroup.controllers >/sys/fs/cgroup/cgroup.subtree_control; do
+    xargs -rn1 </sys/fs/cgroup/cgroup.procs >/sys/fs/cgroup/init/cgroup.procs || true
+  done 2>/dev/null
+fi
+
+(
+  dockerd --bridge none --iptables=false --ip6tables=false --ip-forward=false --userland-proxy=false >/run/engine.log 2>&1 || true
+  touch /run/engine-ended
+) &
+
+# The services of the node keep a twentieth of the disk, from 256 MiB to 5 GiB, and a hundredth of its inodes.
+is_disk_full() {
+  stat -f -c '%S %b %a %c %d' /var/lib/docker |
+    awk '{ free = $1 * $3; exit !(free < 268435456 || (free < 5368709120 && $3 < $2 / 20) || $5 < $4 / 100) }'
+}
+
+while true; do
+  if is_disk_full; then
+    touch /run/disk-full
+    killall -q docker-buildx || true
+  fi
+  sleep 0.2
+done

@@ -1,0 +1,38 @@
+using Gantry.Compose;
+using Gantry.Compose.Projects;
+using Gantry.Manager.Features.Sources.Builds;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Manager.Features.Sources;
+
+/// <summary>The compose files of a commit, as one stack reads them.</summary>
+/// <param name="StoredVariables">Those that the cluster keeps for that stack.</param>
+internal sealed record CommitFiles(
+    CommitCheckout Checkout,
+    GatheredComposeBundle Gathered,
+    IReadOnlyDictionary<string, string> StoredVariables
+)
+{
+    public BuildPlan Images { get; init; } = BuildPlan.None;
+
+    /// <summary>Null if the files are invalid. The deploy then refuses them.</summary>
+    public StackSpec? Stack => (Gathered.Reading as ComposeReadResult.ValidStack)?.Stack;
+
+    public string Folder => Gathered.Bundle.ProjectDirectory!;
+
+    public string GetRelativeFolder() => Path.GetRelativePath(Checkout.Root, Folder);
+
+    /// <summary>Returns the bundle with the values of all variables, also the stored ones.</summary>
+    public Bundle ResolveVariables() =>
+        Gathered.Bundle with
+        {
+            Variables = BundleFileClassifier
+                .ReadVariables(Gathered.Bundle with { StoredVariables = StoredVariables })
+                .Values,
+        };
+
+    /// <summary>Lists the services whose images are missing, each after its bases.</summary>
+    public List<ServiceSpec> ListBuilds() =>
+        BuildOrder.List(Stack?.Services ?? [], Images.Missing.Select(image => image.Service.Name));
+}

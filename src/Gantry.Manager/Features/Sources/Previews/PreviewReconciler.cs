@@ -1,0 +1,158 @@
+using Gantry.Manager.Changes;
+using Gantry.Manager.State;
+using Gantry.Model.Sources;
+using Gantry.Model.Stacks;
+using Gantry.Wire;
+
+namespace Gantry.Manager.Features.Sources.Previews;
+
+/// <summary>Makes the previews of a source match its branches. The source of each preview then deploys it. Pure. See decision 0092.</summary>
+internal static class PreviewReconciler
+{
+    private const int MaxShownProblems = 5;
+
+    /// <param name="branches">The result of <see cref="PreviewBranches"/>.</param>
+    /// <returns>The source, with what it has seen.</returns>
+    public static GitSource Apply(ChangeContext context, GitSource parent, IReadOnlyDictionary<string, string> branches)
+    {
+        var tx = context.Tx;
+        var pushed = branches
+            .Keys.Where(branch => parent.SeenBranches?.GetValueOrDefault(branch) != branches[branch])
+            .ToList();
+        foreach (var stack in tx.State.GetPreviews(parent.Stack).ToList().TakeWhile(_ => !tx.IsFull))
+        {
+            var (branch, source) = (stack.Preview!.Branch, tx.State.FindByName<GitSource>(stack.Name)!);
+            if (!branches.ContainsKey(branch))
+                Remove(context, stack, "its branch was deleted, or no longer matches");
+            else if (pushed.Remove(branch))
+                Update(
+                    context,
+                    parent,
+                    stack,
+                    source with
+                    {
+                        PushedAt = context.Now,
+                        PollRequests = source.PollRequests + 1,
+                    }
+                );
+            else if (context.Now - source.PushedAt >= PreviewSettings.MaxIdleTime)
+                Remove(context, stack, $"its branch has had no push for {PreviewSettings.MaxIdleTime.Days} days");
+            else
+                Update(context, parent, stack, source);
+        }
+
+        List<string> problems = [];
+        foreach (var branch in pushed.ToList().TakeWhile(_ => !tx.IsFull))
+        {
+            var preview = PreviewNames.Create(parent.Stack, branch, parent.Settings.Previews!.Domain);
+            if (FindObstacle(tx.State, parent, PreviewNames.GetStackName(preview)) is { } obstacle)
+            {
+                problems.Add($"Branch {branch} has no preview yet: {obstacle}");
+                continue;
+            }
+
+            Create(context, parent, preview);
+            pushed.Remove(branch);
+        }
+
+        return parent with
+        {
+            SeenBranches = branches.ExceptBy(pushed, branch => branch.Key).ToDictionary(),
+            PreviewProblem = problems is [] ? null : string.Join('\n', problems.Take(MaxShownProblems)),
+        };
+    }
+
+    /// <summary>Lists the previews whose parent was removed, follows no repository, or has turned previews off.</summary>
+    public static IEnumerable<Stack> ListOrphans(Snapshot state) =>
+        state.Stacks.Where(stack =>
+            stack is { IsRemoved: false, Preview: { } preview }
+            && state.FindByName<GitSource>(preview.Parent)?.Settings.Previews is null
+        );
+
+    /// <param name="reason">Follows "because".</param>
+    public static void Remove(ChangeContext context, Stack stack, string reason)
+    {
+        context.RemoveStack(stack, volumes: true);
+        context.RecordEvent(
+            SourceEventType.PreviewRemoved,
+            $"The preview {stack.Name} of branch {stack.Preview!.Branch} is removed with its data, because {reason}.",
+            stack.Preview.Parent
+        );
+    }
+
+    /// <summary>Returns the source of a preview with all that it takes from its parent.</summary>
+    public static GitSource Inherit(GitSource source, GitSource parent, string branch) =>
+        source with
+        {
+            Settings = parent.Settings with
+            {
+                Ref = branch,
+                EnvFiles = null,
+                KeepsServices = false,
+                AllowRules = parent.Settings.AllowRules?.Where(SourceAccess.IsForPreviews).ToList(),
+                Previews = null,
+            },
+            PinnedRef = GitClient.BranchPrefix + branch,
+            SealedCredentials = parent.SealedCredentials,
+            HostKey = parent.HostKey,
+            Owner = parent.Owner,
+            IsOwnerRemoved = parent.IsOwnerRemoved,
+            Reporting =
+                parent.Reporting is { } reporting && reporting.RepositoryUrl != source.Reporting?.RepositoryUrl
+                    ? reporting with
+                    {
+                        Posted = null,
+                        PendingCommits = null,
+                        Problem = null,
+                    }
+                : parent.Reporting is null ? null
+                : source.Reporting,
+        };
+
+    // Removal deletes all that has the name of the stack, so a preview must find none of it.
+    private static string? FindObstacle(Snapshot state, GitSource parent, string name)
+    {
+        var limit = parent.Settings.Previews!.Limit ?? PreviewSettings.DefaultLimit;
+        if (state.FindStack(name) is { IsRemoved: true })
+            return $"its last one, {name}, is still being removed.";
+        if (state.FindStack(name) is not null || HasLeftovers(state, name))
+            return $"a stack with its name, {name}, exists or has left data. Remove that, or rename the branch.";
+        return state.GetPreviews(parent.Stack).Count() >= limit
+            ? $"the limit is {limit}. Delete a branch, or remove a preview with 'gantry stack rm'."
+            : null;
+    }
+
+    private static bool HasLeftovers(Snapshot state, string stack) =>
+        state.FindByName<StackEnvironment>(stack) is not null
+        || state.Secrets.Any(secret => secret.Stack == stack)
+        || state.Nodes.Any(node => node.MadeVolumes?.Any(volume => volume.Stack == stack) is true);
+
+    private static void Create(ChangeContext context, GitSource parent, StackPreview preview)
+    {
+        var (name, now) = (PreviewNames.GetStackName(preview), context.Now);
+        context.Tx.Put(new Stack(name, 0, 0, now, now, context.Actor.Name) { Preview = preview });
+
+        // The poll loop may remember an earlier preview of this name, with another number of requests.
+        var source = new GitSource(name, parent.Settings, [])
+        {
+            PushedAt = now,
+            UpdatedAt = now,
+            PollRequests = now.UtcTicks,
+        };
+        context.Tx.Put(Inherit(source, parent, preview.Branch));
+        context.RecordEvent(
+            SourceEventType.PreviewCreated,
+            $"Branch {preview.Branch} has the preview {name}, at {preview.GetHost()}.",
+            parent.Stack
+        );
+    }
+
+    private static void Update(ChangeContext context, GitSource parent, Stack stack, GitSource source)
+    {
+        var preview = stack.Preview! with { Domain = parent.Settings.Previews!.Domain };
+        var next = Inherit(source, parent, preview.Branch);
+        var isSame = preview == stack.Preview && JsonWithoutDefaults.AreEqual([source.Settings], [next.Settings]);
+        context.Tx.Put(stack with { Preview = preview });
+        context.Tx.Put(isSame ? next : next.RequestReread(context.Now));
+    }
+}

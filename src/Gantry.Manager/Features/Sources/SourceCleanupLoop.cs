@@ -1,0 +1,128 @@
+using Gantry.Manager.Changes;
+using Gantry.Manager.Features.Images;
+using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.Features.Sources.Builds;
+using Gantry.Manager.Features.Sources.Previews;
+using Gantry.Manager.Leadership;
+using Gantry.Manager.NodeCalls;
+using Gantry.Manager.State;
+using Gantry.Model;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Images;
+using Gantry.Model.Jobs;
+using Gantry.Model.NodeOperations;
+using Gantry.Model.Nodes;
+using Gantry.Model.Sources;
+using Gantry.Wire;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Manager.Features.Sources;
+
+/// <summary>Removes what sources leave behind: the running jobs, unused images and caches of builds, and previews without a parent.</summary>
+internal sealed partial class SourceCleanupLoop(
+    StateStore store,
+    RemoveManifestOperation registry,
+    NodeClient nodeClient,
+    IdGenerator ids,
+    TimeProvider time,
+    ILogger<SourceCleanupLoop> log
+) : SnapshotLoop(store, time, log)
+{
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
+
+    private readonly ILogger _log = log;
+
+    protected override TimeSpan MinInterval => TimeSpan.FromSeconds(1);
+
+    protected override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
+    {
+        if (
+            ListAbandonedSources(state).Any()
+            || ListAbandonedRuns(state).Any()
+            || PreviewReconciler.ListOrphans(state).Any()
+        )
+            await Store.UpdateAsync(EndAbandoned, ct);
+        if (state.GetAll<RegistryManifest>().Any(ClusterBuild.IsBuilt))
+            await registry.TrimAsync(FindKeptTags, ct);
+
+        TimeSpan? retry = null;
+        foreach (var node in nodeClient.ReadyNodes.Select(node => state.Find(node.Id)).OfType<Node>())
+        {
+            foreach (var cache in ListUnneededCaches(state, node))
+            {
+                try
+                {
+                    await nodeClient.CallAsync(node.Id, new NodeCommand.RemoveVolume(cache, AllowsForeign: false), ct);
+                }
+                catch (NodeOperationException ex)
+                {
+                    LogNotRemoved(_log, cache, ex.Message);
+                    retry = RetryDelay;
+                }
+            }
+        }
+
+        return retry;
+    }
+
+    /// <summary>Lists the sources whose operation has timed out, was cancelled, or has lost its builder too often.</summary>
+    private static IEnumerable<GitSource> ListAbandonedSources(Snapshot state) =>
+        state
+            .GetAll<GitSource>()
+            .Where(source => source.Build is { Stage: CommitBuildStage.Building } && !IsActive(state, source.Build));
+
+    private static IEnumerable<JobRun> ListAbandonedRuns(Snapshot state) =>
+        from job in state.Services
+        where ClusterBuild.IsJob(job)
+        let build = state.FindByName<GitSource>(job.Stack)?.Build
+        where build?.Job != job.Name || !IsActive(state, build)
+        from run in state.GetRuns(job.Id)
+        where !run.HasFinished
+        select run;
+
+    private static bool IsActive(Snapshot state, CommitBuild build) =>
+        state.FindOperation(build.Operation) is { IsActive: true };
+
+    // A manifest without a tag stays while a stack runs it, or can roll back to it.
+    private static IReadOnlyList<string>? FindKeptTags(Snapshot state, RegistryManifest manifest)
+    {
+        if (!ClusterBuild.IsBuilt(manifest))
+            return null;
+
+        var source = state.FindByName<GitSource>(ClusterRegistry.GetStack(manifest.Repository));
+        return [.. source?.Input?.BuiltTags ?? [], .. source?.Build?.Tags ?? []];
+    }
+
+    private static IEnumerable<string> ListUnneededCaches(Snapshot state, Node node)
+    {
+        var keepsCaches = node.DiskFillingSince is null && BuildQueue.ListBuilders(state).Contains(node);
+        return from volume in node.MadeVolumes ?? []
+            let stack = ClusterBuild.FindCacheStack(volume.Name)
+            where stack is not null && !(keepsCaches && state.FindByName<GitSource>(stack) is not null)
+            where !BuildQueue.IsBusy(state, node)
+            select volume.Name;
+    }
+
+    private void EndAbandoned(Transaction tx)
+    {
+        var now = Time.GetUtcNow();
+        foreach (var source in ListAbandonedSources(tx.Base))
+        {
+            var reason = $"The build has not finished. {tx.State.FindOperation(source.Build!.Operation)?.Problem}";
+            SourcePoller.Refuse(tx, source, source.Commit!, reason.TrimEnd(), now);
+        }
+
+        foreach (var run in ListAbandonedRuns(tx.Base))
+            tx.Put(run with { State = JobRunState.Cancelled, Reason = "The build was stopped.", FinishedAt = now });
+        foreach (var orphan in PreviewReconciler.ListOrphans(tx.Base).TakeWhile(_ => !tx.IsFull))
+            PreviewReconciler.Remove(
+                new ChangeContext(tx, Actor.Manager, now, ids),
+                orphan,
+                "its parent has no previews any more"
+            );
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Could not remove the build cache {Volume}, retrying: {Reason}")]
+    private static partial void LogNotRemoved(ILogger log, string volume, string reason);
+}

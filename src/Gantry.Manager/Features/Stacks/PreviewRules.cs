@@ -1,0 +1,76 @@
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Manager.Features.Stacks;
+
+/// <summary>What differs in each deploy of a preview, whoever makes it. Pure. See decision 0092.</summary>
+internal static class PreviewRules
+{
+    private const long DefaultMemoryBytes = 512 << 20;
+
+    /// <summary>A tenth of the default.</summary>
+    private const long MaxCpuShares = 102;
+
+    /// <summary>Below that of a build, and far above that of other containers.</summary>
+    private const int MinOomScoreAdjustment = 900;
+
+    /// <returns>One sentence for each port and route that could take requests from another stack.</returns>
+    public static IEnumerable<string> FindProblems(StackPreview preview, StackSpec stack)
+    {
+        foreach (var service in stack.Services)
+        {
+            if (service.GetAllPorts().Any())
+                yield return $"Service '{service.Name}' publishes a port, which a preview cannot. Write 'ports: !reset []' for it in {StackPreview.FileName}.";
+
+            var hosts = service.Ingress.SelectMany(route => route.Hosts.DefaultIfEmpty("*"));
+            if (hosts.FirstOrDefault(host => !IsOwnHost(preview, host)) is { } foreign)
+                yield return $"Service '{service.Name}' has a route for {foreign}, which is no host of the preview. In {StackPreview.FileName}, give it the host ${{{StackPreview.HostVariable}}}, or NAME-${{{StackPreview.HostVariable}}}.";
+        }
+    }
+
+    /// <summary>Returns the stack as a preview runs it: it reserves nothing, gives way to other stacks, and has no copies of its data.</summary>
+    public static StackSpec Confine(StackSpec stack) =>
+        stack with
+        {
+            Services =
+            [
+                .. stack.Services.Select(service =>
+                    service with
+                    {
+                        Container = Confine(service.Container),
+                        Backup = null,
+                        Standby = null,
+                    }
+                ),
+            ],
+        };
+
+    private static bool IsOwnHost(StackPreview preview, string host) =>
+        host == preview.GetHost()
+        || (
+            host.EndsWith($"-{preview.GetHost()}", StringComparison.Ordinal) && host.Split('.', 2)[1] == preview.Domain
+        );
+
+    private static ContainerSpec Confine(ContainerSpec container) =>
+        (
+            container with
+            {
+                Limits =
+                    container.Limits.MemoryBytes > 0
+                        ? container.Limits
+                        : container.Limits with
+                        {
+                            MemoryBytes = DefaultMemoryBytes,
+                        },
+                Reservation = ComputeResources.None,
+            }
+        )
+            .WithCpu(cpu => cpu with { Shares = cpu.Shares is > 0 and < MaxCpuShares ? cpu.Shares : MaxCpuShares })
+            .WithMemory(memory =>
+                memory with
+                {
+                    OomKillDisable = false,
+                    OomScoreAdj = Math.Max(memory.OomScoreAdj, MinOomScoreAdjustment),
+                }
+            );
+}

@@ -1,0 +1,16 @@
+using Gantry.Model.Stacks;
+
+namespace Gantry.Manager.State;
+
+/// <summary>Finds the previews of branches. Pure.</summary>
+internal static class PreviewQueries
+{
+    extension(Snapshot state)
+    {
+        /// <summary>Lists the previews of a stack that are not being removed.</summary>
+        public IEnumerable<Stack> GetPreviews(string parent) =>
+            state.Stacks.Where(stack => !stack.IsRemoved && stack.Preview?.Parent == parent);
+
+        public bool IsPreview(string? stack) => stack is not null && state.FindStack(stack)?.Preview is not null;
+    }
+}
