@@ -6,6 +6,7 @@
     - href: getting-started.md
     - href: first-stack.md
     - href: web-ui.md
+    - href: push-to-deploy.md
     - href: cluster.md
     - href: three-servers.md
     - href: from-compose.md
@@ -17,6 +18,8 @@
     - href: ingress.md
     - href: variables.md
     - href: git.md
+    - href: builds.md
+    - href: previews.md
     - href: releases.md
     - href: requests.md
     - href: registry.md

@@ -3,6 +3,7 @@ using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Secrets;
+using Gantry.Model.Sources;
 using Gantry.Web.Client;
 using MudBlazor;
 
@@ -49,6 +50,11 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
             try
             {
                 return await AcceptDangersAsync(change.Answer(answers), command);
+            }
+            catch (ApiException ex) when (ex.Code == ClusterBuild.NoBuilderCode)
+            {
+                if (!await TryLabelBuilderAsync())
+                    throw;
             }
             catch (ApiException ex) when (ex.FileConflicts is [var conflict, ..])
             {
@@ -145,6 +151,28 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
     {
         var source = (await api.CallAsync(SourceApi.List)).Items.FirstOrDefault(source => source.Stack == stack);
         return await ReviewAsync(title, StackApi.Edit.Bind(stack, edit), command: null, source?.Settings.Url);
+    }
+
+    /// <summary>Offers to let the only node of a cluster build.</summary>
+    private async Task<bool> TryLabelBuilderAsync()
+    {
+        if ((await api.CallAsync(NodeApi.List)).Items is not [var node])
+            return false;
+
+        var command = $"gantry node update {node.Name} --label-add {ClusterBuild.NodeLabel}=true";
+        var update = new NodeUpdateRequest(
+            LabelAdd: new Dictionary<string, string> { [ClusterBuild.NodeLabel] = "true" }
+        );
+        return await ConfirmAsync(
+            new(
+                $"Let node {node.Name} build?",
+                ["The repository has an image to build.", ClusterBuild.Consent],
+                "Allow builds",
+                command
+            ),
+            $"Node {node.Name} builds images.",
+            () => api.SendAsync(NodeApi.Update.Bind(node.Name, update))
+        );
     }
 
     private async Task<bool> AskAsync(ConfirmationDialogContent confirmation)

@@ -129,12 +129,9 @@ internal sealed class ProjectBuilder(CommandContext context, StackSpec stack, Bu
             foreach (var service in BuildOrder.Sort(stack.Services))
             {
                 // An image changes with those that it is built from.
-                var bases = service
-                    .Build!.AdditionalContexts.Values.Select(BuildSpec.GetContextService)
-                    .OfType<string>()
-                    .Select(hashes.GetValueOrDefault);
+                var bases = BuildOrder.ListBases(service).Select(hashes.GetValueOrDefault);
                 hashes[service.Name] = StableHash.ComputeSha256Hex(
-                    string.Join(' ', [hasher.Compute(service.Build, composeFiles, ct), .. bases])
+                    string.Join(' ', [hasher.Compute(service.Build!, composeFiles, ct), .. bases])
                 );
             }
         }

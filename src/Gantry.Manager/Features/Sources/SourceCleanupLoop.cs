@@ -13,6 +13,7 @@ using Gantry.Model.Images;
 using Gantry.Model.Jobs;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
+using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Wire;
 using Microsoft.Extensions.Logging;
@@ -29,6 +30,9 @@ internal sealed partial class SourceCleanupLoop(
     ILogger<SourceCleanupLoop> log
 ) : SnapshotLoop(store, time, log)
 {
+    /// <summary>For each stack, so that their logs can be read.</summary>
+    private const int MaxKeptJobs = 3;
+
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
 
     private readonly ILogger _log = log;
@@ -37,11 +41,7 @@ internal sealed partial class SourceCleanupLoop(
 
     protected override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
     {
-        if (
-            ListAbandonedSources(state).Any()
-            || ListAbandonedRuns(state).Any()
-            || PreviewReconciler.ListOrphans(state).Any()
-        )
+        if (HasWork(state))
             await Store.UpdateAsync(EndAbandoned, ct);
         if (state.GetAll<RegistryManifest>().Any(ClusterBuild.IsBuilt))
             await registry.TrimAsync(FindKeptTags, ct);
@@ -66,6 +66,12 @@ internal sealed partial class SourceCleanupLoop(
         return retry;
     }
 
+    private static bool HasWork(Snapshot state) =>
+        ListAbandonedSources(state).Any()
+        || ListAbandonedRuns(state).Any()
+        || ListOldJobs(state).Any()
+        || PreviewReconciler.ListOrphans(state).Any();
+
     /// <summary>Lists the sources whose operation has timed out, was cancelled, or has lost its builder too often.</summary>
     private static IEnumerable<GitSource> ListAbandonedSources(Snapshot state) =>
         state
@@ -80,6 +86,21 @@ internal sealed partial class SourceCleanupLoop(
         from run in state.GetRuns(job.Id)
         where !run.HasFinished
         select run;
+
+    private static IEnumerable<Service> ListOldJobs(Snapshot state) =>
+        state
+            .Services.Where(job => ClusterBuild.IsJob(job) && !job.IsRemoved)
+            .GroupBy(job => job.Stack)
+            .SelectMany(jobs => jobs.OrderBy(job => job.CreatedAt).SkipLast(MaxKeptJobs));
+
+    private static void RemoveJob(Transaction tx, Service job)
+    {
+        tx.Put(job with { IsRemoved = true });
+        foreach (
+            var deployment in tx.Base.GetDeployments(job.Stack).Where(deployment => deployment.BuildJob == job.FullName)
+        )
+            tx.Put(deployment with { BuildJob = null });
+    }
 
     private static bool IsActive(Snapshot state, CommitBuild build) =>
         state.FindOperation(build.Operation) is { IsActive: true };
@@ -100,7 +121,11 @@ internal sealed partial class SourceCleanupLoop(
         return from volume in node.MadeVolumes ?? []
             let stack = ClusterBuild.FindCacheStack(volume.Name)
             where stack is not null && !(keepsCaches && state.FindByName<GitSource>(stack) is not null)
-            where !BuildQueue.IsBusy(state, node)
+            where
+                !BuildQueue.IsBusy(state, node)
+                && !state
+                    .GetServices(stack)
+                    .Any(job => job.IsRemoved && ClusterBuild.IsJob(job) && BuilderSpec.RunsOn(job, node))
             select volume.Name;
     }
 
@@ -115,6 +140,8 @@ internal sealed partial class SourceCleanupLoop(
 
         foreach (var run in ListAbandonedRuns(tx.Base))
             tx.Put(run with { State = JobRunState.Cancelled, Reason = "The build was stopped.", FinishedAt = now });
+        foreach (var job in ListOldJobs(tx.Base).TakeWhile(_ => !tx.IsFull))
+            RemoveJob(tx, job);
         foreach (var orphan in PreviewReconciler.ListOrphans(tx.Base).TakeWhile(_ => !tx.IsFull))
             PreviewReconciler.Remove(
                 new ChangeContext(tx, Actor.Manager, now, ids),

@@ -198,13 +198,25 @@ internal sealed class SourcePoller(
 
     private async Task UpdatePreviewsAsync(GitClient git, GitSource source, CancellationToken ct)
     {
-        var branches = await PreviewBranches.ListAsync(git, source, ct);
-        await UpdateAsync(
-            source,
-            (tx, current) =>
-                PreviewReconciler.Apply(new ChangeContext(tx, Actor.Manager, time.GetUtcNow(), ids), current, branches),
-            ct
-        );
+        try
+        {
+            var branches = await PreviewBranches.ListAsync(git, source, ct);
+            await UpdateAsync(
+                source,
+                (tx, current) =>
+                    PreviewReconciler.Apply(
+                        new ChangeContext(tx, Actor.Manager, time.GetUtcNow(), ids),
+                        current,
+                        branches
+                    ),
+                ct
+            );
+        }
+        catch (GitException ex)
+        {
+            // The stack's own commit does not depend on its previews.
+            await UpdateAsync(source, (_, current) => current with { PreviewProblem = Truncate(ex.Message) }, ct);
+        }
     }
 
     // Abandoned data is a danger only while no person attends, so the command alone confirms it.

@@ -1,8 +1,9 @@
+using System.Text.Json;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
-using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Sources.Previews;
 
@@ -151,8 +152,11 @@ internal static class PreviewReconciler
     {
         var preview = stack.Preview! with { Domain = parent.Settings.Previews!.Domain };
         var next = Inherit(source, parent, preview.Branch);
-        var isSame = preview == stack.Preview && JsonWithoutDefaults.AreEqual([source.Settings], [next.Settings]);
+        var isSame = preview == stack.Preview && ToJson(source.Settings) == ToJson(next.Settings);
         context.Tx.Put(stack with { Preview = preview });
         context.Tx.Put(isSame ? next : next.RequestReread(context.Now));
     }
+
+    private static string ToJson(GitSettings settings) =>
+        JsonSerializer.Serialize(settings, ApiJsonContext.Default.GitSettings);
 }

@@ -2,6 +2,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;
+using Gantry.Model.Sources;
 
 namespace Gantry.Manager.Orchestration.Reconcile.Jobs;
 
@@ -94,7 +95,11 @@ internal static class JobReconciler
 
     private static void RemoveWhenRead(ReconcileContext context, Service oneOff)
     {
-        if (JobRunQueries.FindLatestRun(context.Tx.State, oneOff)?.FinishedAt + OneOffRetention is not { } due)
+        // The last builds of a stack stay, regardless of their age.
+        if (
+            ClusterBuild.IsJob(oneOff)
+            || JobRunQueries.FindLatestRun(context.Tx.State, oneOff)?.FinishedAt + OneOffRetention is not { } due
+        )
             return;
         if (due <= context.Now)
             context.Tx.Put(oneOff with { IsRemoved = true });
