@@ -22,6 +22,8 @@ test_vm() {
   make_root "$state/vm/root" "$vm_release" "${vm_packages[@]}"
   [ "$state/vm/disk" -nt "$state/vm/root/packages" ] || make_vm_disk "$state/vm"
   build/sandbox.sh engine docker save busybox:1.36 >"$state/vm/busybox.tar"
+  fetch_builder_client
+  build/sandbox.sh engine build/builder-image.sh >"$state/vm/builder.tar"
   # Use separate network and PID namespaces, so that the ports are free and the machines stop with the test.
   unshare --net --pid --fork --kill-child --mount-proc tests/virtual-machines.sh "$state/vm" "$GANTRY_PACKAGES"
 }
@@ -42,6 +44,6 @@ make_vm_disk() {
   chroot "$root" systemctl -q enable systemd-networkd
   chroot "$root" systemctl -q disable nfs-server nfs-ganesha smbd nmbd
   : >"$root/etc/machine-id"
-  mke2fs -q -t ext4 -d "$root" "$folder/disk.new" 4G >/dev/null
+  mke2fs -q -t ext4 -d "$root" "$folder/disk.new" 6G >/dev/null
   mv "$folder/disk.new" "$folder/disk"
 }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # What a user does on two machines of their own. Run by `./dev test-long vm`, in a network namespace that has nothing else.
-# $1: the folder with the system's disk, root, SSH key and busybox.tar   $2: the folder with the published packages
+# $1: the folder with the system's disk, root, SSH key, busybox.tar and builder.tar   $2: the folder with the published packages
 set -euo pipefail
 system="$1" packages="$2"
 work="$(mktemp -d)"
@@ -98,6 +98,27 @@ both_replicas_answer_on_both_nodes() {
 
 usage_is_read_from_cgroup_v2() {
   eventually 1 'gantry stats --no-stream | grep -E "^shop_web +2 .* [0-9.]*[1-9][0-9.]*[KM]iB "'
+}
+
+# The node has swap, and its memory is too small for the build.
+a_build_that_exhausts_memory_fails_alone() {
+  on 1 'docker import -c "ENV PATH=/bin" - localhost/lab/builder:1' <"$system/builder.tar"
+  on 1 'git config --global user.name Ana; git config --global user.email ana@example.com
+    git init -qb main /srv/built; cd /srv/built
+    docker cp "$(docker ps -qf name=shop-web):/bin/busybox" .
+    echo "services: {web: {build: ., init: true, command: [sleep, 1d]}}" >compose.yaml
+    printf "FROM scratch\nCOPY busybox /bin/\nRUN [\"/bin/busybox\", \"--install\", \"/bin\"]\n" >Dockerfile
+    git add .; git commit -qm one
+    gantry node update vm1 --label-add gantry.build=true; gantry cluster update --builder-image localhost/lab/builder:1
+    gantry deploy built --git root@10.98.0.1:/srv/built --git-key-file /root/.ssh/id_ed25519 --interval 24h \
+      --git-host-key "$(ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub | cut -d" " -f2)"
+    before="$(docker ps -qf name=-web)"
+    echo "RUN head -c 3G /dev/zero | tail" >>Dockerfile; git commit -qam two
+    (while sleep 1; do curl -fsSm 60 -H "Host: shop.test" http://127.0.0.1/ || echo failed; done) >/tmp/answers 2>&1 &
+    (gantry source sync built 2>&1 || true) | grep "killed at its memory limit"
+    kill $!
+    grep -q vm1 /tmp/answers; test -z "$(grep failed /tmp/answers)"; test "$(docker ps -qf name=-web)" = "$before"
+    gantry stack rm built --yes'
 }
 
 # The kernel swaps out all that it can. Read the secret only afterwards, because reading it copies it into the memory of
@@ -205,6 +226,7 @@ step nfs_and_cifs_volumes_are_the_same_on_both_nodes
 step both_replicas_answer_on_both_nodes
 step usage_is_read_from_cgroup_v2
 step the_secret_is_neither_on_disk_nor_in_swap
+step a_build_that_exhausts_memory_fails_alone
 step an_upgrade_restarts_no_container
 step cluster_upgrade_replaces_both_binaries_under_systemd
 step a_node_comes_back_after_a_reboot

@@ -50,6 +50,7 @@ Benchmark[] all =
     OutageTable.Benchmark,
     GitSourceCost.Push,
     GitSourceCost.AtRest,
+    BuildSpeed.Benchmark,
     PortForwardSpeed.Benchmark,
     ProvisioningSpeed.Benchmark,
     ImageTransferSpeed.Benchmark,

@@ -66,6 +66,21 @@ internal sealed class GitServer : IAsyncDisposable
         );
     }
 
+    /// <summary>Points a branch at a new commit that is <c>main</c> with another <c>compose.yaml</c>, and returns the hash.</summary>
+    public Task<string> CommitToBranchAsync(string branch, string compose) =>
+        RunAsync(
+            $"""
+            export GIT_INDEX_FILE=.git/branch-index
+            git read-tree main
+            git update-index --add --cacheinfo "100644,$(git hash-object -w '{_folder.Write(
+                "branch.yaml",
+                compose
+            )}'),compose.yaml"
+            git update-ref 'refs/heads/{branch}' "$(git commit-tree "$(git write-tree)" -p main -m 'Change {branch}')"
+            git rev-parse 'refs/heads/{branch}'
+            """
+        );
+
     /// <summary>Runs a shell script in a repository.</summary>
     public async Task<string> RunAsync(string script, string repository = "shop")
     {

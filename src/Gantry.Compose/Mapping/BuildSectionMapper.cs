@@ -98,13 +98,13 @@ internal static class BuildSectionMapper
             else if (declared.External)
                 item.ReportError(
                     "unsupported_value",
-                    $"{item.Path} refers to the external secret {ComposeProblemCollector.Quote(source)}. Images are built on the client, which cannot read the secrets of the cluster.",
+                    $"{item.Path} refers to the external secret {ComposeProblemCollector.Quote(source)}, which a build cannot read.",
                     "Declare the secret with `file:` or `environment:` instead."
                 );
             else if (declared.Driver is not null)
                 item.ReportError(
                     "unsupported_value",
-                    $"{item.Path} refers to the secret {ComposeProblemCollector.Quote(source)}, which has a driver. Images are built on the client, which cannot ask the plug-ins of the nodes.",
+                    $"{item.Path} refers to the secret {ComposeProblemCollector.Quote(source)}, which has a driver. A build cannot ask the plug-ins of the nodes.",
                     "Declare the secret with `file:` or `environment:`."
                 );
             else

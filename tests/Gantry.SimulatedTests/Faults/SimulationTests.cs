@@ -46,6 +46,18 @@ public sealed class SimulationTests
 
     [Theory]
     [MemberData(nameof(GetSeeds), "1 2")]
+    public async Task The_preview_steps_of_a_seed_break_no_rule(int seed)
+    {
+        var (managers, steps) = (seed % 2 == 0 ? 3 : 1, PreviewRun.Generate(seed));
+        if (await PreviewRun.FindViolationAsync(managers, steps) is not { } violation)
+            return;
+
+        steps = await ShrinkAsync(steps, violation, rest => PreviewRun.FindViolationAsync(managers, rest));
+        Assert.Fail($"Seed {seed}: {violation}\n[InlineData({managers}, \"{string.Join(", ", steps)}\")]");
+    }
+
+    [Theory]
+    [MemberData(nameof(GetSeeds), "1 2")]
     public async Task The_storage_steps_of_a_seed_break_no_rule(int seed)
     {
         var steps = StorageStep.Generate(seed);

@@ -219,7 +219,7 @@ public sealed class UntrustedRepositoryTests
         await using var shop = await FollowedShop.StartAsync();
         await shop.Git.CommitAsync("build", [("compose.yaml", "services: {web: {build: .}}")]);
         Assert.Contains(
-            "does not build",
+            "no node may build",
             (await shop.Cluster.RunAsync(shop.Follow, ExitCode.Error)).Error,
             StringComparison.Ordinal
         );

@@ -5,9 +5,11 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Testing.Engine;
 
-/// <summary>Simulated exec calls. Commands end at once, with the result that their image defines.</summary>
+/// <summary>Simulated exec calls. Commands end with the result that their image defines.</summary>
 internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExecApi
 {
+    private const int KilledExitCode = 137;
+
     private readonly SortedDictionary<
         string,
         (SimulatedContainer Container, CreateExecRequest Body, int? ExitCode)
@@ -37,18 +39,28 @@ internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExec
     {
         var call = new EngineCallDescription("start exec", exec);
         await state.Gate.EnterAsync(call, ct);
+        var (container, body, outcome) = Begin(call, exec);
+        if (outcome.Duration > TimeSpan.Zero)
+            await state.Gate.DuringAsync(
+                call,
+                token => Task.WhenAny(Task.Delay(outcome.Duration, state.Time, token), container.Ended),
+                ct
+            );
+
         lock (state.Lock)
         {
-            var (container, body, exitCode) = Find(call, exec);
-            if (!container.IsRunning || exitCode is not null)
-                throw SimulatedErrorFactory.Conflict(
-                    call,
-                    $"Container {container.Id} is not running, or the exec {exec} has already run"
-                );
-            var outcome = container.Image.Exec(body.Cmd);
-            _execs[exec] = (container, body, IsRepeatedMkdir(container, body) ? 1 : outcome.ExitCode);
+            var code =
+                !container.IsRunning ? KilledExitCode
+                : IsRepeatedMkdir(container, body) ? 1
+                : outcome.ExitCode;
+            _execs[exec] = (container, body, code);
+            if (outcome.ContainerExitCode is { } end)
+                container.End(end, isOutOfMemory: false);
             return new ExecProcessConnection(
-                new SimulatedProcessConnection(BuildFrame(Encoding.UTF8.GetBytes(outcome.Output), tty)),
+                new SimulatedProcessConnection([
+                    .. BuildFrame(OutputStreamType.StandardOutput, outcome.Output, tty),
+                    .. BuildFrame(OutputStreamType.StandardError, outcome.Errors, tty),
+                ]),
                 tty,
                 closeInput: () => { },
                 createError: _ => EngineFaultInjector.Broken(call)
@@ -99,18 +111,36 @@ internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExec
         }
     }
 
+    private (SimulatedContainer Container, CreateExecRequest Body, SimulatedCommandResult Outcome) Begin(
+        EngineCallDescription call,
+        string exec
+    )
+    {
+        lock (state.Lock)
+        {
+            var (container, body, exitCode) = Find(call, exec);
+            if (!container.IsRunning || exitCode is not null)
+                throw SimulatedErrorFactory.Conflict(
+                    call,
+                    $"Container {container.Id} is not running, or the exec {exec} has already run"
+                );
+            return (container, body, container.Image.Exec(body.Cmd));
+        }
+    }
+
     private bool IsRepeatedMkdir(SimulatedContainer container, CreateExecRequest body) =>
         body.Cmd is ["mkdir", _]
         && _execs.Values.Any(done =>
             done.ExitCode == 0 && done.Container == container && done.Body.Cmd.SequenceEqual(body.Cmd)
         );
 
-    private static byte[] BuildFrame(byte[] output, bool tty)
+    private static byte[] BuildFrame(OutputStreamType stream, string text, bool tty)
     {
+        var output = Encoding.UTF8.GetBytes(text);
         if (tty || output.Length == 0)
             return output;
         var framed = new byte[8 + output.Length];
-        framed[0] = (byte)OutputStreamType.StandardOutput;
+        framed[0] = (byte)stream;
         BinaryPrimitives.WriteInt32BigEndian(framed.AsSpan(4), output.Length);
         output.CopyTo(framed, 8);
         return framed;

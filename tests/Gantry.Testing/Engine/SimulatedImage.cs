@@ -10,6 +10,8 @@ internal sealed partial record SimulatedImage
     /// <summary>Distinguishes two versions of an image behind the same tag: it changes their ids and digests.</summary>
     public string Content { get; init; } = "";
 
+    public IReadOnlyDictionary<string, string>? Labels { get; init; }
+
     /// <summary>Null runs until stopped.</summary>
     public TimeSpan? RunsFor { get; init; }
 
@@ -127,4 +129,12 @@ internal sealed partial record SimulatedImage
 }
 
 /// <summary>Exit code and standard output of a simulated command.</summary>
-internal sealed record SimulatedCommandResult(int ExitCode, string Output);
+internal sealed record SimulatedCommandResult(int ExitCode, string Output)
+{
+    public string Errors { get; init; } = "";
+
+    public TimeSpan Duration { get; init; }
+
+    /// <summary>The exit code with which the command ends its container; null if that keeps running.</summary>
+    public int? ContainerExitCode { get; init; }
+}

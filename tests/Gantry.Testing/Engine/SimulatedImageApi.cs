@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
+using System.Formats.Tar;
 using System.Runtime.CompilerServices;
 using System.Text;
+using System.Text.Json.Nodes;
 using Gantry.Model.Services;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
@@ -79,6 +81,7 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
                         Id = GetId(l.Key, l.Value),
                         RepoTags = GetTags(l.Key),
                         RepoDigests = GetDigests(state, l.Key, l.Value),
+                        Labels = l.Value.Labels!,
                         Size = Bytes,
                     }),
             ];
@@ -186,8 +189,11 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
     {
         var call = new EngineCallDescription("load an image");
         await state.Gate.EnterAsync(call, ct);
-        using var text = new StreamReader(archive);
-        if ((await text.ReadToEndAsync(ct)).Split('\n') is not [var reference, var content])
+        using var reader = new StreamReader(archive, Encoding.Latin1);
+        var text = await reader.ReadToEndAsync(ct);
+        if (text.StartsWith("oci-layout", StringComparison.Ordinal))
+            return await LoadLayoutAsync(Encoding.Latin1.GetBytes(text), ct);
+        if (text.Split('\n') is not [var reference, var content])
             throw SimulatedErrorFactory.BadRequest(call, "invalid archive: does not contain a manifest.json");
         lock (state.Lock)
         {
@@ -197,6 +203,28 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
         }
 
         return reference;
+    }
+
+    /// <summary>Loads an image of the cluster's registry. It is known only by its ID, and runs until it is stopped.</summary>
+    private async Task<string> LoadLayoutAsync(byte[] archive, CancellationToken ct)
+    {
+        Dictionary<string, JsonNode?> files = [];
+        await using var tar = new TarReader(new MemoryStream(archive));
+        while (await tar.GetNextEntryAsync(copyData: false, ct) is { DataStream: { } content } entry)
+            files[entry.Name] = await JsonNode.ParseAsync(content, cancellationToken: ct);
+
+        var config = $"{files["manifest.json"]![0]!["Config"]}";
+        var id = $"sha256:{Path.GetFileName(config)}";
+        var labels = files[config]!["config"]!["Labels"]!
+            .AsObject()
+            .ToDictionary(label => label.Key, label => $"{label.Value}");
+        lock (state.Lock)
+        {
+            state.LocalImages[id] = new SimulatedImage { Labels = labels };
+            state.Events.Publish("image", "load", id, new Dictionary<string, string> { ["name"] = id });
+        }
+
+        return id;
     }
 
     private static bool Matches(EngineCallDescription call, EngineObjectFilter filter, string reference) =>
@@ -231,6 +259,8 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
     // An image pulled by its digest has no other name.
     private static string GetId(string reference, SimulatedImage image)
     {
+        if (ImageReferenceParser.IsId(reference))
+            return reference;
         if (ImageReferenceParser.GetDigest(reference) is { } digest)
             return digest;
         var id = "sha256:" + SimulatedEngineState.ComputeDigest(reference + image.Content);
@@ -240,7 +270,7 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
     }
 
     private static IReadOnlyList<string> GetTags(string reference) =>
-        ImageReferenceParser.HasDigest(reference) ? [] : [reference];
+        ImageReferenceParser.HasDigest(reference) || ImageReferenceParser.IsId(reference) ? [] : [reference];
 
     // Images that were only added locally have no digest from a registry.
     private static IReadOnlyList<string> GetDigests(

@@ -1,5 +1,6 @@
 using Gantry.Cli.Client;
 using Gantry.Compose;
+using Gantry.Compose.Projects;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Testing.Compose;

@@ -45,12 +45,7 @@ internal sealed class BuildSecretReader(StateStore store, DataKeyCipher cipher, 
         var state = store.Current;
         ApiProblemFactory.ThrowIfForbidden(caller.CheckCrossStackAccess(CrossStackReferenceFinder.Find(state, user)));
 
-        List<string> problems =
-        [
-            .. from secret in stack.Secrets
-            where secret.Driver is not null && names.Contains(secret.Name)
-            select $"A build cannot use secret {secret.Name}, which comes from a driver.",
-        ];
+        List<string> problems = [];
         var values = await files.ReadAsync(user, bundle, problems, ct);
         problems.AddRange(SecretVersionSelector.Validate(state, user, values));
         if (problems.Count > 0)

@@ -1,0 +1,286 @@
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.SimulatedTests.Simulation;
+
+namespace Gantry.SimulatedTests.Sources;
+
+/// <summary>Which branches get a preview, what it may use, and when it is deleted.</summary>
+public sealed class PreviewTests
+{
+    private const string TurnOn = "source update shop --previews feature/* --preview-domain pre.test --yes";
+    private const string Traces = "shop-feature";
+
+    /// <summary>A built service with a route, a database with a generated password, and a folder of the project that it writes to.</summary>
+    internal static string Compose(string version) =>
+        SimulatedBuilder.Compose(
+            version,
+            "environment: {URL: '${URL:-none}'}, x-gantry: {ingress: {host: '${GANTRY_PREVIEW_HOST:-shop.test}', port: 80}}"
+        )
+        + """
+              db: {image: 'sim:runs', volumes: ['data:/data', './app:/uploads'], secrets: [password]}
+            volumes: {data: }
+            secrets: {password: {x-gantry: {generate: 32}}}
+            """;
+
+    [Fact]
+    public async Task A_branch_gets_its_own_stack_and_nothing_of_production_and_leaves_nothing()
+    {
+        await using var shop = await StartAsync(nodes: 2);
+        var cluster = shop.Cluster;
+        await cluster.RunAsync("env set -p shop URL=production --yes");
+        await cluster.RunAsync("backup configure --volumes @hourly");
+        var production = cluster.ListContainerIds();
+
+        var preview = (
+            await shop.WaitForAsync(await shop.Git.CommitToBranchAsync("feature/A_b", Compose("b1")), "current")
+        ).Stack;
+        var (web, db) = (
+            cluster.RunningContainers($"{preview}_web").Single(),
+            cluster.RunningContainers($"{preview}_db").Single()
+        );
+        db.WriteFile("/uploads/photo", "x");
+
+        Assert.Equal(("b1", "none"), (shop.Builder.GetVersion(web), web.GetVariable("URL")));
+        Assert.All(
+            db.Details.Mounts.Select(mount => mount.Name)
+                .OfType<string>()
+                .Concat(db.Details.NetworkSettings.Networks.Keys),
+            name => Assert.StartsWith(preview, name, StringComparison.Ordinal)
+        );
+        Assert.Equal((512 << 20, 900), (db.Details.HostConfig.Memory, db.Details.HostConfig.OomScoreAdj));
+        Assert.Matches(
+            @"feature/A_b +running +http://feature-a-b-\w{6}\.pre\.test",
+            (await cluster.RunAsync("status shop")).Out
+        );
+        Assert.DoesNotContain(preview, (await cluster.RunAsync("cluster status")).Out, StringComparison.Ordinal);
+
+        await cluster.RunAsync("env set -p shop --previews URL=staging --yes");
+        await cluster.AdvanceUntilAsync(() =>
+            cluster.RunningContainers($"{preview}_web") is [var only] && only.GetVariable("URL") == "staging"
+        );
+        Assert.Equal("URL=production", (await cluster.RunAsync("env ls -p shop")).Out.Trim());
+
+        await shop.Git.RunAsync("git branch -D feature/A_b");
+        await AssertNothingIsLeftAsync(shop);
+        Assert.Equal(production, cluster.ListContainerIds());
+    }
+
+    [Fact]
+    public async Task Turning_previews_on_needs_an_operator_and_a_confirmation_and_names_what_the_repository_hands_over()
+    {
+        await using var shop = await BuiltShop.StartAsync();
+        var cluster = shop.Cluster;
+        await shop.Git.CommitAsync(
+            "env",
+            [
+                ("compose.yaml", SimulatedBuilder.Compose("v1", "ports: ['81:80'], environment: ['DB=${DB}']")),
+                (".env", "DB=db.example.com"),
+            ]
+        );
+        await shop.Git.CommitToBranchAsync("feature/old", Compose("b1"));
+        await cluster.RunAsync(shop.Follow);
+
+        var asked = await cluster.RunAsync(TurnOn.Replace(" --yes", "", StringComparison.Ordinal), ExitCode.Usage);
+        foreach (var text in (string[])[".env (with DB)", "runs code", "deleted with its volumes", "ports: !reset []"])
+            Assert.Contains(text, asked.Error, StringComparison.Ordinal);
+
+        await cluster.RunAsync("user create ana --role deployer:shop --no-password");
+        var token = (await cluster.RunAsync("token create ci --user ana")).Out.Trim();
+        cluster.Client["GANTRY_TOKEN"] = token;
+        Assert.Contains("Only an operator", (await cluster.TryRunAsync(TurnOn)).Error, StringComparison.Ordinal);
+        cluster.Client["GANTRY_TOKEN"] = "";
+        await cluster.RunAsync(TurnOn);
+        await cluster.RunAsync(shop.Follow);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+        Assert.Empty(await shop.ListTracesAsync(Traces));
+
+        // The role in the parent shows the preview.
+        cluster.Client["GANTRY_TOKEN"] = token;
+        await shop.WaitForAsync(await shop.Git.CommitToBranchAsync("feature/old", Compose("b2")), "current");
+    }
+
+    [Fact]
+    public async Task What_production_has_is_refused_whatever_the_rules_of_the_parent_allow()
+    {
+        await using var shop = await StartAsync();
+        await shop.Cluster.RunAsync(
+            "source update shop --allow external.volumes=* --allow external.secrets=* --allow external.networks=* --allow privileged=true"
+        );
+        var production = shop.Cluster.History.Count;
+        (string Service, string TopLevel, string Named)[] cases =
+        [
+            ("volumes: ['data:/data']", "volumes: {data: {name: shop_data}}", "shop_data"),
+            ("secrets: [password]", "secrets: {password: {name: shop_password, external: true}}", "shop_password"),
+            ("networks: [default]", "networks: {default: {name: shop_default, external: true}}", "shop_default"),
+            ("x-gantry: {ingress: {host: shop.test, path: /cart, port: 80}}", "", "no host of the preview"),
+            ("x-gantry: {ingress: {host: later.test, port: 80}}", "", "no host of the preview"),
+            ("x-gantry: {ingress: {host: '*.x-${GANTRY_PREVIEW_HOST}', port: 80}}", "", "no host of the preview"),
+            ("ports: ['81:80']", "", "publishes a port"),
+            ("privileged: true", "", "no access to the nodes"),
+            (
+                "volumes: [{type: image, source: gantry.internal/shop/gantry-build, target: /x}]",
+                "",
+                "gantry.internal/shop"
+            ),
+        ];
+        foreach (var (service, topLevel, named) in cases)
+        {
+            var commit = await shop.Git.CommitToBranchAsync(
+                "feature/x",
+                $"services: {{web: {{image: 'sim:runs', {service}}}}}\n{topLevel}"
+            );
+            Assert.Contains(named, (await shop.WaitForAsync(commit, "refused")).Problem, StringComparison.Ordinal);
+        }
+
+        Assert.Equal(production, shop.Cluster.History.Count);
+    }
+
+    [Fact]
+    public async Task A_broken_preview_causes_no_notification()
+    {
+        await using var shop = await StartAsync();
+        await using var alerts = await AlertReceiver.StartAsync(shop.Cluster);
+
+        await shop.WaitForAsync(await shop.Git.CommitToBranchAsync("feature/x", Compose("broken")), "refused");
+        await shop.WaitForAsync(await shop.PushAsync("broken"), "refused");
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromMinutes(2));
+
+        Assert.Equal(["shop"], alerts.Open.Select(alert => alert.Subject));
+    }
+
+    [Fact]
+    public async Task A_failed_poll_removes_nothing_and_a_node_that_returns_loses_the_data_too()
+    {
+        await using var shop = await StartAsync(nodes: 2);
+        var (cluster, worker) = (shop.Cluster, shop.Cluster.Nodes[1]);
+        var onWorker = Compose("b1")
+            .Replace(
+                "secrets: [password]",
+                $"deploy: {{placement: {{constraints: ['node.hostname=={worker}']}}}}",
+                StringComparison.Ordinal
+            );
+        var preview = (
+            await shop.WaitForAsync(await shop.Git.CommitToBranchAsync("feature/x", onWorker), "current")
+        ).Stack;
+
+        shop.Git.Token = "new";
+        await shop.Git.RunAsync("git branch -D feature/x");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        Assert.Equal(["b1"], shop.ListVersions(preview));
+
+        worker.PowerOff();
+        shop.Git.Token = null;
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+        await worker.StartAsync();
+        await AssertNothingIsLeftAsync(shop);
+    }
+
+    [Theory]
+    [InlineData("source update shop --previews '' --yes")]
+    [InlineData("source update shop --previews other/* --yes")]
+    [InlineData("source rm shop")]
+    [InlineData("stack rm shop --yes")]
+    [InlineData("stack rm PREVIEW --yes")]
+    public async Task No_preview_outlives_its_reason(string command)
+    {
+        await using var shop = await StartAsync();
+        shop.Cluster.RunningContainers("shop_db").Single().WriteFile("/data/rows", "1");
+        var preview = (
+            await shop.WaitForAsync(await shop.Git.CommitToBranchAsync("feature/x", Compose("b1")), "current")
+        ).Stack;
+
+        await shop.Cluster.RunAsync(command.Replace("PREVIEW", preview, StringComparison.Ordinal));
+
+        await AssertNothingIsLeftAsync(shop);
+        Assert.True(File.Exists(shop.Cluster.Nodes[0].GetVolumePath("shop_data", "rows")));
+    }
+
+    [Fact]
+    public async Task Previews_are_bounded_in_number_and_age_and_similar_names_stay_apart()
+    {
+        await using var shop = await StartAsync();
+        await shop.Cluster.RunAsync("source update shop --preview-limit 2");
+        var prefix = $"feature/{new string('x', 100)}";
+        var first = await shop.WaitForAsync(
+            await shop.Git.CommitToBranchAsync($"{prefix}_1", Compose("b1")),
+            "current"
+        );
+        await shop.WaitForAsync(await shop.Git.CommitToBranchAsync($"{prefix}/1", Compose("b2")), "current");
+        var third = await shop.Git.CommitToBranchAsync("feature/third", Compose("b3"));
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        Assert.Contains(
+            "feature/third",
+            (await shop.Cluster.GetAsync<SourceItem>("source inspect shop")).PreviewProblem,
+            StringComparison.Ordinal
+        );
+
+        await shop.Cluster.SkipAsync(TimeSpan.FromDays(4));
+        await shop.WaitForAsync(await shop.Git.CommitToBranchAsync($"{prefix}_1", Compose("b4")), "current");
+        await shop.Cluster.SkipAsync(TimeSpan.FromDays(4));
+        var last = await shop.WaitForAsync(third, "current");
+
+        Assert.Equal(
+            ["shop", last.Stack, first.Stack],
+            (await shop.Cluster.ListAsync<SourceItem>("source ls")).Select(source => source.Stack)
+        );
+    }
+
+    [Fact]
+    public async Task A_stack_or_its_data_is_never_adopted()
+    {
+        await using var shop = await StartAsync();
+        var cluster = shop.Cluster;
+        var name = (
+            await shop.WaitForAsync(await shop.Git.CommitToBranchAsync("feature/x", Compose("b1")), "current")
+        ).Stack;
+        await cluster.RunAsync($"stack rm {name} --yes");
+        await cluster.DeployAsync(
+            name,
+            "services: {db: {image: 'sim:runs', volumes: ['data:/data']}}\nvolumes: {data: }"
+        );
+        cluster.RunningContainers($"{name}_db").Single().WriteFile("/data/rows", "1");
+
+        await shop.Git.CommitToBranchAsync("feature/x", Compose("b2"));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+        await cluster.RunAsync($"stack rm {name} --yes");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+        Assert.Contains(
+            "has left data",
+            (await cluster.GetAsync<SourceItem>("source inspect shop")).PreviewProblem,
+            StringComparison.Ordinal
+        );
+        await shop.Git.RunAsync("git branch -D feature/x");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+
+        Assert.True(File.Exists(cluster.Nodes[0].GetVolumePath($"{name}_data", "rows")));
+    }
+
+    [Fact]
+    public async Task The_build_of_a_preview_makes_way_for_production()
+    {
+        await using var shop = await StartAsync();
+        var slow = await shop.Git.CommitToBranchAsync("feature/x", Compose("slow"));
+        await shop.Cluster.AdvanceUntilAsync(() => shop.Builder.Builds.Count == 2);
+
+        await shop.WaitForAsync(await shop.Git.CommitAsync("fix", [("compose.yaml", Compose("v2"))]), "current");
+
+        await shop.WaitForAsync(slow, "building");
+        Assert.Equal(["slow"], shop.ListVersions((await shop.WaitForAsync(slow, "current")).Stack));
+    }
+
+    internal static async Task<BuiltShop> StartAsync(int nodes = 1, int managers = 1)
+    {
+        var shop = await BuiltShop.StartAsync(nodes, managers);
+        await shop.Git.CommitAsync("shop", [("compose.yaml", Compose("v1"))]);
+        await shop.Cluster.RunAsync(shop.Follow);
+        await shop.Cluster.RunAsync(TurnOn);
+        return shop;
+    }
+
+    // Nodes look for unused images once a minute.
+    private static async Task AssertNothingIsLeftAsync(BuiltShop shop)
+    {
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(100));
+        Assert.Empty(await shop.ListTracesAsync(Traces));
+    }
+}
