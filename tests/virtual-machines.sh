@@ -113,7 +113,7 @@ a_build_that_exhausts_memory_fails_alone() {
     gantry deploy built --git root@10.98.0.1:/srv/built --git-key-file /root/.ssh/id_ed25519 --interval 24h \
       --git-host-key "$(ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub | cut -d" " -f2)"
     before="$(docker ps -qf name=-web)"
-    echo "RUN head -c 3G /dev/zero | tail" >>Dockerfile; git commit -qam two
+    echo "RUN dd if=/dev/zero of=/dev/null bs=1500M count=1" >>Dockerfile; git commit -qam two
     (while sleep 1; do curl -fsSm 60 -H "Host: shop.test" http://127.0.0.1/ || echo failed; done) >/tmp/answers 2>&1 &
     (gantry source sync built 2>&1 || true) | grep "killed at its memory limit"
     kill $!

@@ -15,8 +15,7 @@ internal sealed partial class DockerIgnoreFile(IEnumerable<string> lines)
     private readonly List<(bool Excludes, string[] Names)> _patterns =
     [
         .. from line in lines.Select(line => line.Trim())
-        let names = (line is ['!', ..] ? WidenClasses(line) : line)
-            .TrimStart('!')
+        let names = (line is ['!', .. var exception] ? Widen(exception.Trim()) : line)
             .Split('/')
             .Where(name => name is not ("" or "."))
             .ToArray()
@@ -51,7 +50,12 @@ internal sealed partial class DockerIgnoreFile(IEnumerable<string> lines)
             .All(pair => FileSystemName.MatchesSimpleExpression(pair.First, pair.Second, ignoreCase: false));
 
     // An exception must never match less than it does for Docker.
-    private static string WidenClasses(string line) => CharacterClass().Replace(line, "?");
+    private static string Widen(string pattern)
+    {
+        var names = CharacterClass().Replace(pattern, "?").Split('/');
+        var inexact = Array.FindIndex(names, name => name != "**" && name.Contains("**", StringComparison.Ordinal));
+        return names.Contains("..") ? "**" : string.Join('/', inexact < 0 ? names : [.. names[..inexact], "**"]);
+    }
 
     [GeneratedRegex(@"\[[^\]/]+\]")]
     private static partial Regex CharacterClass();

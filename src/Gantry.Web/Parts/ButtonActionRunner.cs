@@ -4,13 +4,19 @@ using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Secrets;
 using Gantry.Model.Sources;
+using Gantry.Model.Users;
 using Gantry.Web.Client;
 using MudBlazor;
 
 namespace Gantry.Web.Parts;
 
 /// <summary>Runs user actions and shows the result with the equivalent command.</summary>
-public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs, GantryApiClient api)
+public sealed class ButtonActionRunner(
+    ISnackbar toasts,
+    IDialogService dialogs,
+    GantryApiClient api,
+    ClusterStateCache cluster
+)
 {
     /// <summary>Long enough to read an error of one or two sentences with a suggested fix.</summary>
     private const int RefusalMilliseconds = 15_000;
@@ -156,7 +162,7 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
     /// <summary>Offers to let the only node of a cluster build.</summary>
     private async Task<bool> TryLabelBuilderAsync()
     {
-        if ((await api.CallAsync(NodeApi.List)).Items is not [var node])
+        if (!cluster.HasRole(Role.Operator) || (await api.CallAsync(NodeApi.List)).Items is not [var node])
             return false;
 
         var command = $"gantry node update {node.Name} --label-add {ClusterBuild.NodeLabel}=true";

@@ -4,7 +4,7 @@ using Gantry.Testing;
 
 namespace Gantry.SimulatedTests.Sources;
 
-/// <summary>When the cluster builds a commit, and what it deploys afterwards. The system test <c>BuildTests</c> runs a real builder.</summary>
+/// <summary>When the cluster builds a commit, and what it deploys afterwards. The system test <c>BuilderTests</c> runs a real builder.</summary>
 public sealed class CommitBuildTests
 {
     [Fact]
@@ -35,6 +35,43 @@ public sealed class CommitBuildTests
         await cluster.RunAsync("stack rollback shop 1");
         Assert.Equal(3, builds.Count);
         Assert.Equal(first.Details.Image, cluster.RunningContainers("shop_web").Single().Details.Image);
+    }
+
+    [Fact]
+    public async Task A_stored_variable_in_a_build_argument_leads_to_a_build()
+    {
+        await using var shop = await BuiltShop.StartAsync();
+        await shop.PushAsync("'${V:-v1}'");
+        await shop.Cluster.RunAsync(shop.Follow);
+
+        Assert.Contains(
+            "old values",
+            (await shop.Cluster.RunAsync("env set -p shop V=v2 --yes")).Error,
+            StringComparison.Ordinal
+        );
+
+        await shop.Cluster.AdvanceUntilAsync(() => shop.ListVersions() is ["v2"]);
+    }
+
+    [Theory]
+    [InlineData("*\n! src")]
+    [InlineData("*\n!**.js")]
+    [InlineData("src\n!other/../src")]
+    public async Task A_file_that_an_exception_of_the_ignore_file_includes_leads_to_a_build(string patterns)
+    {
+        await using var shop = await BuiltShop.StartAsync();
+        await shop.Git.CommitAsync("ignore", [("app/.dockerignore", patterns), ("app/src/d/a.js", "1")]);
+        await shop.Cluster.RunAsync(shop.Follow);
+
+        var commit = await shop.Git.CommitAsync(
+            "change",
+            [("app/src/d/a.js", "version https://git-lfs.github.com/spec/v1")]
+        );
+
+        Assert.Contains((await shop.WaitForAsync(commit, "current")).Warnings, warning =>
+            warning.Contains("Git LFS", StringComparison.Ordinal)
+        );
+        Assert.Equal(2, shop.Builder.Builds.Count);
     }
 
     [Theory]
@@ -136,6 +173,9 @@ public sealed class CommitBuildTests
         foreach (var stack in stacks)
             await shop.WaitForAsync(commit, "current", stack);
 
+        // The command waits for its own build, while the other sources change.
+        await shop.Cluster.RunAsync("source sync two --rebuild --detach");
+        await shop.Cluster.RunAsync("source sync one --rebuild");
         Assert.Equal(1, most);
         Assert.Equal(3, (await shop.ListTracesAsync("volume gantry-build.")).Count);
     }

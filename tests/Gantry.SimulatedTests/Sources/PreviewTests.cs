@@ -1,5 +1,6 @@
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
+using Gantry.Model.Sources;
 using Gantry.SimulatedTests.Simulation;
 
 namespace Gantry.SimulatedTests.Sources;
@@ -53,6 +54,11 @@ public sealed class PreviewTests
             (await cluster.RunAsync("status shop")).Out
         );
         Assert.DoesNotContain(preview, (await cluster.RunAsync("cluster status")).Out, StringComparison.Ordinal);
+
+        // A poll without news writes nothing.
+        var sources = cluster.Nodes[0].State!.GetAll<GitSource>().ToList();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(12));
+        Assert.Equal(sources, cluster.Nodes[0].State!.GetAll<GitSource>());
 
         await cluster.RunAsync("env set -p shop --previews URL=staging --yes");
         await cluster.AdvanceUntilAsync(() =>
@@ -118,6 +124,11 @@ public sealed class PreviewTests
             ("ports: ['81:80']", "", "publishes a port"),
             ("privileged: true", "", "no access to the nodes"),
             (
+                $"volumes: [{{type: image, source: '{shop.Cluster.RunningContainers("shop_web")[0].Details.Image}', target: /x}}]",
+                "",
+                "by its ID"
+            ),
+            (
                 "volumes: [{type: image, source: gantry.internal/shop/gantry-build, target: /x}]",
                 "",
                 "gantry.internal/shop"
@@ -178,7 +189,6 @@ public sealed class PreviewTests
     [Theory]
     [InlineData("source update shop --previews '' --yes")]
     [InlineData("source update shop --previews other/* --yes")]
-    [InlineData("source rm shop")]
     [InlineData("stack rm shop --yes")]
     [InlineData("stack rm PREVIEW --yes")]
     public async Task No_preview_outlives_its_reason(string command)
@@ -189,6 +199,7 @@ public sealed class PreviewTests
             await shop.WaitForAsync(await shop.Git.CommitToBranchAsync("feature/x", Compose("b1")), "current")
         ).Stack;
 
+        await shop.Cluster.RunAsync("source rm shop", ExitCode.Error);
         await shop.Cluster.RunAsync(command.Replace("PREVIEW", preview, StringComparison.Ordinal));
 
         await AssertNothingIsLeftAsync(shop);

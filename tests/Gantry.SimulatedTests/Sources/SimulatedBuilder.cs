@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Gantry.Model;
 using Gantry.Model.Ids;
 using Gantry.Model.Sources;
 using Gantry.SimulatedTests.Simulation;

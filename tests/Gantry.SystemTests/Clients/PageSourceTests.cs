@@ -13,6 +13,14 @@ public sealed class PageSourceTests
         git init -q; git add -A; git -c user.name=Ana -c user.email=ana@example.com commit -qm 'First version'
         """;
 
+    private const string BuiltProject = """
+        cp /bin/busybox .
+        printf 'FROM scratch\nCOPY busybox /\nRUN ["/busybox", "echo", "halfway"]\nRUN ["/busybox", "sleep", "8"]\n' >Dockerfile
+        echo 'services: {web: {build: ., command: /busybox httpd -f -p 8080, stop_signal: SIGKILL,
+          x-gantry: {ingress: {host: "${GANTRY_PREVIEW_HOST:-shop.test}", port: 8080}}}}' >compose.yaml
+        git init -q; git add -A; git -c user.name=Ana -c user.email=ana@example.com commit -qm 'First version'
+        """;
+
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -27,11 +35,7 @@ public sealed class PageSourceTests
         await browser.VisitAsync(cluster.Server, Ct);
         await browser.CreateUserAsync();
 
-        await browser.OpenAsync("follow");
-        await page.GetByLabel("Name of the stack").FillAsync("shop");
-        await page.GetByLabel("URL of the repository").FillAsync($"root@{cluster.ServerMachine.Address}:{folder}");
-        await page.GetByLabel("Private deploy key").FillAsync(await File.ReadAllTextAsync(ssh.Identity, Ct));
-        await page.GetByLabel("Fingerprint of the server").FillAsync(ssh.Fingerprint);
+        await FillInRepositoryAsync(browser, cluster, ssh, folder);
         await ClickAsync("Show the plan");
         await ClickAsync("Deploy and follow");
         await page.GetByText("succeeded").First.WaitForAsync();
@@ -65,5 +69,68 @@ public sealed class PageSourceTests
 
         Task ClickAsync(string button) =>
             page.GetByRole(AriaRole.Button, new() { Name = button, Exact = true }).ClickAsync();
+    }
+
+    [Fact]
+    public async Task A_repository_is_built_after_a_question_and_its_branches_get_previews()
+    {
+        await using var cluster = await LabCluster.StartAsync(workers: 0, Ct);
+        await using var ssh = await SshServer.StartAsync(cluster.ServerMachine, Ct);
+        await BuilderImage.ImportAsync(cluster.ServerMachine.Engine.SocketPath, mirror: "", Ct);
+        var folder = Directory.CreateDirectory($"{ssh.Home}/shop").FullName;
+        await cluster.Server.RunScriptAsync(
+            $"gantry cluster update --builder-image {BuilderImage.Name}; cd {folder}\n{BuiltProject}",
+            Ct
+        );
+        await using var browser = await PageBrowser.StartAsync(cluster.Lab.Switch.Neighbour, Ct);
+        var page = browser.Page;
+        await browser.VisitAsync(cluster.Server, Ct);
+        await browser.CreateUserAsync();
+
+        await FillInRepositoryAsync(browser, cluster, ssh, folder);
+        await ClickAsync("Show the plan");
+        await page.GetByText("runs code on that node").WaitForAsync();
+        await ClickAsync("Allow builds");
+        await ClickAsync("Deploy and follow");
+        await page.Locator(".log-text").GetByText("halfway").Last.WaitForAsync();
+        Assert.Empty(await browser.InspectAsync("build"));
+        await page.GetByText("1 of 1 tasks in service").WaitForAsync();
+
+        await browser.OpenAsync("stacks/shop?tab=settings");
+        await page.GetByLabel("Branches with a preview").FillAsync("feature/*");
+        await page.GetByLabel("Domain of the previews").FillAsync("preview.test");
+        await ClickAsync("Turn on");
+        await page.GetByText("deleted with its volumes").WaitForAsync();
+        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Save" }).ClickAsync();
+        await page.GetByText("Turn off").WaitForAsync();
+        await cluster.Server.RunScriptAsync(
+            $"git -C {folder} branch feature/cart; gantry source update shop --interval 5s",
+            Ct
+        );
+
+        await browser.OpenAsync("stacks/shop");
+        await page.Locator(".rows").GetByText("preview.test").WaitForAsync();
+        Assert.Empty(await browser.InspectAsync("previews"));
+        await browser.OpenAsync("");
+        await browser.RowAsync("preview of feature/cart");
+        Assert.Empty(await browser.InspectAsync("home-with-preview"));
+
+        Task ClickAsync(string name) =>
+            page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).ClickAsync();
+    }
+
+    private static async Task FillInRepositoryAsync(
+        PageBrowser browser,
+        LabCluster cluster,
+        SshServer ssh,
+        string folder
+    )
+    {
+        var page = browser.Page;
+        await browser.OpenAsync("follow");
+        await page.GetByLabel("Name of the stack").FillAsync("shop");
+        await page.GetByLabel("URL of the repository").FillAsync($"root@{cluster.ServerMachine.Address}:{folder}");
+        await page.GetByLabel("Private deploy key").FillAsync(await File.ReadAllTextAsync(ssh.Identity, Ct));
+        await page.GetByLabel("Fingerprint of the server").FillAsync(ssh.Fingerprint);
     }
 }

@@ -4,7 +4,6 @@ using Gantry.Host.Files;
 using Gantry.SystemTests.Labs;
 using Gantry.SystemTests.Testing;
 using Gantry.Testing.Docker;
-using Gantry.Testing.Machine;
 
 namespace Gantry.SystemTests.Data;
 
@@ -17,7 +16,6 @@ public sealed class PushToDeployTests : IDisposable
 
     private readonly WorkFolder _home = new("laptop");
     private GantryCommand _laptop = null!;
-    private SshServer _server = null!;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -31,8 +29,8 @@ public sealed class PushToDeployTests : IDisposable
         using var internet = new LabInternet(network);
         await internet.StartAcmeAsync(Ct);
         using var mirror = await RegistryMirror.StartAsync(Mirror, "lab/debian:12", network.EnterNetwork, Ct);
-        await using var server = _server = await SshServer.StartAsync(machine, Ct);
-        await PrepareAsync(machine, network, internet);
+        await using var server = await SshServer.StartAsync(machine, Ct);
+        await PrepareAsync(machine, server, network, internet);
 
         Assert.Contains("COPY shop.py", await FollowAsync("Build and deploy"), StringComparison.Ordinal);
         await using var orders = new OrderWriter(
@@ -88,10 +86,10 @@ public sealed class PushToDeployTests : IDisposable
         );
     }
 
-    private async Task PrepareAsync(LabMachine machine, HostNamespace network, LabInternet internet)
+    private async Task PrepareAsync(LabMachine machine, SshServer server, HostNamespace network, LabInternet internet)
     {
         var token = await internet.StartGiteaAsync(Ct);
-        await _server.RunScriptAsync($"cat {internet.CertificateFile} >>/etc/ssl/certs/ca-certificates.crt", Ct);
+        await server.RunScriptAsync($"cat {internet.CertificateFile} >>/etc/ssl/certs/ca-certificates.crt", Ct);
         await BuilderImage.ImportAsync(machine.Engine.SocketPath, Mirror, Ct);
         _home.Write("token", token);
         _home.Write(".gitconfig", "[user]\nname = Ana\nemail = ana@example.com\n[init]\ndefaultBranch = main\n");
@@ -99,7 +97,7 @@ public sealed class PushToDeployTests : IDisposable
         {
             Network = network,
             ["PATH"] =
-                $"{await SshServer.CreateClientAsync([_server], Ct)}:{Environment.GetEnvironmentVariable("PATH")}",
+                $"{await SshServer.CreateClientAsync([server], Ct)}:{Environment.GetEnvironmentVariable("PATH")}",
             ["GIT_SSL_CAINFO"] = internet.CertificateFile,
             ["SERVER"] = machine.Address,
             ["NODE"] = machine.Name,
@@ -150,11 +148,7 @@ public sealed class PushToDeployTests : IDisposable
 
     private async Task<string> RunAsync(string script)
     {
-        var outcome = await _laptop.RunScriptAsync($"cd shop\n{script}", Ct);
-        if (outcome.ExitCode != 0)
-            Assert.Fail(
-                $"{script}\n{outcome}\n{await _server.RunScriptAsync("tail -n 15 /var/log/gantry*.log || true", Ct)}"
-            );
+        var outcome = (await _laptop.RunScriptAsync($"cd shop\n{script}", Ct)).ExpectSuccess();
         return outcome.Output + outcome.Errors;
     }
 }

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Gantry.Testing.Docker;
-using Gantry.Testing.Machine;
 
 namespace Gantry.SystemTests.Testing;
 

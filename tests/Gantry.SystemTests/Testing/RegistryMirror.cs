@@ -1,7 +1,5 @@
 using Gantry.Host.Files;
-using Gantry.SystemTests.Labs;
 using Gantry.Testing.Docker;
-using Gantry.Testing.Machine;
 
 namespace Gantry.SystemTests.Testing;
 
@@ -34,6 +32,8 @@ internal sealed class RegistryMirror : IDisposable
         try
         {
             await mirror._program.WaitForOutputAsync("listening on", ct);
+            var archive = mirror._folder.GetPath("image.tar");
+            await HostTool.RunAsync(ct, "docker", "save", "-o", archive, image);
             string[] copy =
             [
                 .. enterNetwork,
@@ -42,7 +42,7 @@ internal sealed class RegistryMirror : IDisposable
                 "copy",
                 "--dest-tls-verify=false",
                 "--dest-compress-level=1",
-                $"docker-daemon:{image}",
+                $"docker-archive:{archive}",
                 $"docker://{host}/{image}",
             ];
             await HostTool.RunAsync(ct, copy);

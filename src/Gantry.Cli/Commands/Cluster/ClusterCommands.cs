@@ -258,14 +258,7 @@ internal static class ClusterCommands
                 $"node certificates valid for {cluster.NodeCertificateLife.TotalDays:0.##} days"
             )
         );
-        if (cluster.ImageRateMbits > 0)
-            printer.WriteLine($"image transfers at most {cluster.ImageRateMbits} Mbit/s");
-        if (cluster.RegistryMaxBytes > 0)
-            printer.WriteLine($"registry size at most {ByteSizeFormatter.Format(cluster.RegistryMaxBytes)}");
-        if (cluster.BuilderImage is { } builder)
-            printer.WriteLine($"builder image {builder}");
-        if (cluster.BuildMemoryBytes > 0)
-            printer.WriteLine($"build memory {ByteSizeFormatter.Format(cluster.BuildMemoryBytes)}");
+        PrintImageSettings(printer, cluster);
         if (cluster.RunAsNonRoot)
             printer.WriteLine("run as non-root required");
         if (cluster.SecretsOnDisk)
@@ -277,6 +270,18 @@ internal static class ClusterCommands
         foreach (var node in cluster.Nodes)
             table.Add([node.Node, node.Range ?? "none left", $"{node.Used}", $"{node.Total}", $"{node.Blocked}"]);
         printer.WriteTable(table);
+    }
+
+    private static void PrintImageSettings(Printer printer, ClusterItem cluster)
+    {
+        if (cluster.ImageRateMbits > 0)
+            printer.WriteLine($"image transfers at most {cluster.ImageRateMbits} Mbit/s");
+        if (cluster.RegistryMaxBytes > 0)
+            printer.WriteLine($"registry size at most {ByteSizeFormatter.Format(cluster.RegistryMaxBytes)}");
+        if (cluster.BuilderImage is { } builder)
+            printer.WriteLine($"builder image {builder}");
+        if (cluster.BuildMemoryBytes > 0)
+            printer.WriteLine($"build memory {ByteSizeFormatter.Format(cluster.BuildMemoryBytes)}");
     }
 
     private static InstanceType ParseType(string text) =>

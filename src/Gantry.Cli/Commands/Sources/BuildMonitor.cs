@@ -1,8 +1,6 @@
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Tasks;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
-using Gantry.Model;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Sources;
@@ -15,6 +13,10 @@ internal sealed class BuildMonitor(CommandContext context, string stack, string 
 {
     /// <summary>The last lines of a build may arrive after its result.</summary>
     private static readonly TimeSpan LogGrace = TimeSpan.FromSeconds(1);
+
+    /// <summary>By job. A build that starts again gets another.</summary>
+    private readonly Dictionary<string, Task> _logs = [];
+    private readonly HashSet<string> _shownProblems = [];
 
     public bool ShowsLog { get; init; }
 
@@ -42,31 +44,42 @@ internal sealed class BuildMonitor(CommandContext context, string stack, string 
     /// <returns>Null if the source was removed.</returns>
     private async Task<SourceItem?> WaitAsync(CancellationToken ct)
     {
-        var (source, shownProblem, logs) = ((SourceItem?)null, (string?)null, new Dictionary<string, Task>());
+        SourceItem? source = null;
         using var logCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         try
         {
             await foreach (var update in context.Api.WatchAsync(SourceApi.List, ct))
             {
+                if (update.Change is { } change && change.Id != stack)
+                    continue;
+
                 source = update.Items.FirstOrDefault(item => item.Stack == stack);
                 if (source?.Commit?.Id != commit)
                     break;
-                if (ShowsLog && source.BuildJob is { } job && !logs.ContainsKey(job))
-                    logs[job] = PrintLogAsync(job, logCts.Token);
-                if (!source.IsBuilding && source.State != "waiting")
+                if (ShowsLog)
+                    ShowProgress(source, logCts.Token);
+                if (!IsPending(source))
                     break;
-                if (ShowsLog && logs.Count == 0 && source.Problem is { } problem && problem != shownProblem)
-                    context.Printer.WriteNote(TerminalTextSanitizer.Sanitize(shownProblem = problem));
             }
 
-            await Task.WhenAny(Task.WhenAll(logs.Values), Task.Delay(LogGrace, context.Time, ct));
+            await Task.WhenAny(Task.WhenAll(_logs.Values), Task.Delay(LogGrace, context.Time, ct));
             return source;
         }
         finally
         {
             await logCts.CancelAsync();
-            await Task.WhenAll(logs.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(_logs.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    }
+
+    private static bool IsPending(SourceItem source) => source.IsBuilding || source.State == "waiting";
+
+    private void ShowProgress(SourceItem source, CancellationToken ct)
+    {
+        if (source.BuildJob is { } job && !_logs.ContainsKey(job))
+            _logs[job] = PrintLogAsync(job, ct);
+        if (IsPending(source) && source.Problem is { } problem && _shownProblems.Add(problem))
+            context.Printer.WriteNote(TerminalTextSanitizer.Sanitize(problem));
     }
 
     // The result of the build is what counts, so a log that cannot be read is left out.

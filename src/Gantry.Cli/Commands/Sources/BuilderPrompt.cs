@@ -1,4 +1,3 @@
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
@@ -12,7 +11,7 @@ internal static class BuilderPrompt
     /// <returns>Whether the node has got its label.</returns>
     public static async Task<bool> TryLabelAsync(CommandContext context, CancellationToken ct)
     {
-        if ((await context.Api.CallAsync(NodeApi.List, ct)).Items is not [var node])
+        if (await ListNodesAsync(context, ct) is not [var node])
             return false;
 
         var question =
@@ -25,5 +24,18 @@ internal static class BuilderPrompt
         );
         await context.Api.CallAsync(NodeApi.Update.Bind(node.Name, update), ct);
         return true;
+    }
+
+    private static async Task<IReadOnlyList<NodeItem>> ListNodesAsync(CommandContext context, CancellationToken ct)
+    {
+        try
+        {
+            return (await context.Api.CallAsync(NodeApi.List, ct)).Items;
+        }
+        catch (CliException ex) when (ex.Code == "forbidden")
+        {
+            // The refusal says whom to ask.
+            return [];
+        }
     }
 }

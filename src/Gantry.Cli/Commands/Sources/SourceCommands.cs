@@ -25,7 +25,7 @@ internal static class SourceCommands
                 shared,
                 "rm",
                 SourceApi.Remove,
-                "Stop following a repository, and delete its credentials. The stack keeps running; its previews are deleted",
+                "Stop following a repository, and delete its credentials. The stack keeps running",
                 "remove the source of"
             )
         );

@@ -94,7 +94,7 @@ internal sealed class StatusCommand(CommandContext context)
         );
         if (stack.VolumesWithoutBackup is [_, ..] volumes)
             Print($"No backup of {string.Join(", ", volumes)}. To schedule one, add x-gantry.backup to the service.");
-        PrintPreviews(report.Stacks.Skip(1).ToList());
+        PrintPreviews([.. report.Stacks.Skip(1)]);
         PrintProblems(report.Conditions);
     }
 

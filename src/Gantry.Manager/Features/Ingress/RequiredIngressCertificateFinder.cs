@@ -74,8 +74,8 @@ internal static class RequiredIngressCertificateFinder
 
     private static IEnumerable<RequiredIngressCertificate> FindAll(Snapshot state)
     {
-        var hosts = GetHosts(state, IngressTlsKeywords.Auto).ToList();
-        hosts.AddRange(ListPreviewWildcards(state, hosts).Except(hosts).ToList());
+        var routed = GetHosts(state, IngressTlsKeywords.Auto).ToList();
+        var hosts = routed.Union(ListPreviewWildcards(state, routed)).ToList();
         foreach (var host in hosts)
         {
             // A host shares the certificate of a wildcard route, and gets its own while that one fails.

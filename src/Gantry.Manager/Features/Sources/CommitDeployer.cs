@@ -7,7 +7,6 @@ using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
-using Gantry.Model.ProjectFiles;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 
@@ -207,7 +206,11 @@ internal sealed class CommitDeployer(
             BuiltImages = files.Images.GetImageIds(),
         };
         var request = new DeployRequest(bundle, !settings.KeepsServices, settings.IsStrict);
-        List<string> notes = [.. gathered.Notes.Select(files.Checkout.HideRoot)];
+        List<string> notes =
+        [
+            .. gathered.Notes.Select(files.Checkout.HideRoot),
+            .. LfsPointerFinder.FindInBuilds(files),
+        ];
         if (files.Stack is not { } stack)
             return (request, notes);
 
@@ -239,16 +242,7 @@ internal sealed class CommitDeployer(
                 scanner.ReadChunk,
                 ct
             );
-        notes.AddRange(FindLfsWarnings(sources, scanner));
+        notes.AddRange(LfsPointerFinder.FindInMounts(sources, scanner));
         return (request with { Sources = sources }, notes);
     }
-
-    // source: https://github.com/git-lfs/git-lfs/blob/main/docs/spec.md
-    private static IEnumerable<string> FindLfsWarnings(List<ProjectSource> sources, ProjectSourceScanner scanner) =>
-        from source in sources
-        where
-            (source.Tree?.Files ?? []).Any(file =>
-                file.Chunks is [var only] && scanner.ReadChunk(only).AsSpan().StartsWith("version https://git-lfs."u8)
-            )
-        select $"{source.Path} has files in Git LFS, which Gantry does not download. The containers get their pointers.";
 }

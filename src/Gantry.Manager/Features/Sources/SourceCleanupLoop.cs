@@ -6,7 +6,6 @@ using Gantry.Manager.Features.Sources.Previews;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
-using Gantry.Model;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Images;
@@ -36,6 +35,7 @@ internal sealed partial class SourceCleanupLoop(
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
 
     private readonly ILogger _log = log;
+    private long? _trimmedAt;
 
     protected override TimeSpan MinInterval => TimeSpan.FromSeconds(1);
 
@@ -43,10 +43,7 @@ internal sealed partial class SourceCleanupLoop(
     {
         if (HasWork(state))
             await Store.UpdateAsync(EndAbandoned, ct);
-        if (state.GetAll<RegistryManifest>().Any(ClusterBuild.IsBuilt))
-            await registry.TrimAsync(FindKeptTags, ct);
-
-        TimeSpan? retry = null;
+        var retry = await TrimImagesAsync(state, ct);
         foreach (var node in nodeClient.ReadyNodes.Select(node => state.Find(node.Id)).OfType<Node>())
         {
             foreach (var cache in ListUnneededCaches(state, node))
@@ -64,6 +61,20 @@ internal sealed partial class SourceCleanupLoop(
         }
 
         return retry;
+    }
+
+    /// <returns>When to try again; null if nothing was put off.</returns>
+    private async Task<TimeSpan?> TrimImagesAsync(Snapshot state, CancellationToken ct)
+    {
+        if (!state.GetAll<RegistryManifest>().Any(ClusterBuild.IsBuilt))
+            return null;
+
+        // It reads all revisions of all services, so it does not follow each change.
+        if (_trimmedAt is { } at && Time.GetElapsedTime(at) < RetryDelay)
+            return RetryDelay;
+        _trimmedAt = Time.GetTimestamp();
+        await registry.TrimAsync(FindKeptTags, ct);
+        return null;
     }
 
     private static bool HasWork(Snapshot state) =>
@@ -120,14 +131,18 @@ internal sealed partial class SourceCleanupLoop(
         var keepsCaches = node.DiskFillingSince is null && BuildQueue.ListBuilders(state).Contains(node);
         return from volume in node.MadeVolumes ?? []
             let stack = ClusterBuild.FindCacheStack(volume.Name)
-            where stack is not null && !(keepsCaches && state.FindByName<GitSource>(stack) is not null)
-            where
-                !BuildQueue.IsBusy(state, node)
-                && !state
-                    .GetServices(stack)
-                    .Any(job => job.IsRemoved && ClusterBuild.IsJob(job) && BuilderSpec.RunsOn(job, node))
+            where stack is not null
+            let source = state.FindByName<GitSource>(stack)
+            where source is null || (!keepsCaches && source.Build?.Stage != CommitBuildStage.Building)
+            where !state.GetServices(stack).Any(job => IsInTransition(state, job, node))
             select volume.Name;
     }
+
+    /// <summary>Whether the node is running or removing the container of a build.</summary>
+    private static bool IsInTransition(Snapshot state, Service job, Node node) =>
+        ClusterBuild.IsJob(job)
+        && BuilderSpec.RunsOn(job, node)
+        && (job.IsRemoved || state.GetTasks(job.Id).Any(task => !task.HasEnded));
 
     private void EndAbandoned(Transaction tx)
     {

@@ -191,13 +191,17 @@ internal sealed partial class SourceOperations(
             ct
         );
 
-    /// <summary>Deletes the settings and the credentials. The stack keeps running, and its previews are removed.</summary>
+    /// <summary>Deletes the settings and the credentials. The stack keeps running.</summary>
     public ValueTask<GitSource> RemoveAsync(string stack, RequestContext call, CancellationToken ct) =>
         store.UpdateAsync(
             tx =>
             {
                 var source = Get(tx.State, stack);
                 ThrowIfPreview(tx.State, stack);
+                if (tx.State.GetPreviews(stack).Any())
+                    throw ApiProblemFactory.CreateRefused(
+                        $"Stack {stack} has previews, which cannot stay without its source. Delete them first, with their data: gantry source update {stack} --previews ''"
+                    );
                 tx.Remove(source);
                 return Record(tx, source, call, SourceEventType.Removed, "ended");
             },

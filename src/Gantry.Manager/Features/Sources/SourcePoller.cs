@@ -3,7 +3,6 @@ using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.Sources.Previews;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
-using Gantry.Model;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;

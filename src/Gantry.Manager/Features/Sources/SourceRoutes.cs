@@ -108,7 +108,12 @@ internal sealed class SourceRoutes(StateStore store, SourceOperations sources, S
             (state, change) =>
                 change switch
                 {
-                    ObjectChange.Of<GitSource> source => [source.Latest.Stack],
+                    // Previews pause with their parent.
+                    ObjectChange.Of<GitSource> { Latest.Stack: var name } =>
+                    [
+                        name,
+                        .. state.GetPreviews(name).Select(preview => preview.Name),
+                    ],
                     ObjectChange.Of<Stack> stack => [stack.Latest.Name],
                     ObjectChange.Of<Service> service => [service.Latest.Stack],
                     ObjectChange.Of<Deployment> deployment => [deployment.Latest.Stack],

@@ -5,8 +5,10 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Stacks;
 
@@ -100,10 +102,9 @@ internal sealed partial class ChangeVariablesOperation(
         var request = new DeployRequest(bundle, Message: $"Change of {FormatNames(change)}") { KeepsFiles = true };
         var extension = CreateExtension(edit);
         if (!state.FindStack(name)!.IsStopped)
-            return WithFallbackNote(
-                await deploy.RunAsync(name, request, condition, call, extension, ct),
-                change,
-                bundle
+            return WithBuildNote(
+                WithFallbackNote(await deploy.RunAsync(name, request, condition, call, extension, ct), change, bundle),
+                edit
             );
 
         // The caller must be allowed to deploy the result, although a later deploy does that.
@@ -136,6 +137,40 @@ internal sealed partial class ChangeVariablesOperation(
         return report with { Outcome = report.Outcome.WithWarnings([new("local_variable", [note])]) };
     }
 
+    private StackChangeReport WithBuildNote(StackChangeReport report, Edit edit)
+    {
+        if (report.Outcome.IsRefusal || ListOutdatedBuilds(edit, executor.State) is not [_, ..] services)
+            return report;
+
+        var remedy = executor.State.FindByName<GitSource>(edit.Stack) switch
+        {
+            null => "Build it again with 'gantry up' in the project's folder.",
+            { IsPaused: true } => $"Build it again with: gantry source sync {edit.Stack}",
+            _ => $"The cluster builds it again now. See: gantry source inspect {edit.Stack}",
+        };
+        return report with
+        {
+            Warnings =
+            [
+                .. report.Warnings,
+                $"The image of {string.Join(", ", services)} still has the old values. {remedy}",
+            ],
+        };
+    }
+
+    /// <summary>Lists the services whose built image stays, although the variables have changed their <c>build</c> section.</summary>
+    private static List<string> ListOutdatedBuilds(Edit edit, Snapshot after) =>
+        [
+            .. from next in after.FindNewestRevision(edit.Stack)?.Services ?? []
+            join last in edit.Base.FindNewestRevision(edit.Stack)!.Services on next.Name equals last.Name
+            where
+                next is { Build: not null, Container.BuiltImage: not null }
+                && last.Build is not null
+                && !PreDeployJob.Matches(next)
+            where JsonWithoutDefaults.Write(next.Build) != JsonWithoutDefaults.Write(last.Build)
+            select next.Name,
+        ];
+
     private DeployExtension CreateExtension(Edit edit) =>
         new()
         {
@@ -152,6 +187,11 @@ internal sealed partial class ChangeVariablesOperation(
                 context.StoreVariables(cipher, edit.Stack, edit.After);
                 var before = edit.Base.FindStack(edit.Stack)!;
                 context.Tx.AdvanceSource(before);
+                if (
+                    ListOutdatedBuilds(edit, context.Tx.State) is [_, ..]
+                    && context.Tx.State.FindByName<GitSource>(edit.Stack) is { } source
+                )
+                    context.Tx.Put(source.RequestReread(context.Now));
 
                 // Unlike a deploy, a change of variables starts no service that a user has stopped.
                 if (before.StoppedServices is [_, ..] stopped)

@@ -33,26 +33,21 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
                 Prune = request.Prune && deployed.Prune,
             };
 
-        var bundle = WithStoredVariables(state, name, request.Bundle);
-        var preview = state.FindStack(name)?.Preview;
-        request = request with
-        {
-            Bundle = WithPreviewVariables(state, preview, changeBundle?.Invoke(bundle) ?? bundle),
-        };
+        request = request with { Bundle = WithStoredVariables(state, name, request.Bundle, changeBundle) };
         var outcome = UploadedComposeReader.Read(name, request.Bundle);
         if (outcome is ComposeReadOutcome.Invalid invalid)
             return new StackChangeOutcome.InvalidCompose(invalid.Problems);
 
         var compose = (ComposeReadOutcome.ParsedCompose)outcome;
         var stack = addresses.Normalize(FileCommandStarter.Narrow(compose.Stack, request)) with { Name = name };
-        if (preview is not null && FindPreviewProblems(state, preview, stack) is [_, ..] problems)
+        if (FindPreviewProblems(state, stack) is [_, ..] problems)
             return StackChangeOutcome.Rejected.FromProblems(problems);
 
         var parsed = new ParsedDeploy(
             deployed is null ? request : UploadedImageSelector.WithoutOutdatedImages(state, stack, request),
             compose with
             {
-                Stack = preview is null ? stack : PreviewRules.Confine(stack),
+                Stack = state.IsPreview(name) ? PreviewRules.Confine(stack) : stack,
             },
             deployed,
             state.GetEnvironment(name).Version
@@ -82,25 +77,25 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
             ? cipher.OpenBundle(newest)
             : null;
 
-    private Bundle WithStoredVariables(Snapshot state, string stack, Bundle bundle)
+    private Bundle WithStoredVariables(Snapshot state, string stack, Bundle bundle, Func<Bundle, Bundle>? changeBundle)
     {
-        var variables = cipher.OpenVariables(state, stack);
+        bundle = bundle with { StoredVariables = cipher.OpenVariables(state, stack) };
+        bundle = changeBundle?.Invoke(bundle) ?? bundle;
+        var variables = cipher.AddPreviewVariables(state, state.FindStack(stack)?.Preview, bundle.StoredVariables);
         return bundle with { StoredVariables = variables.Count == 0 ? null : variables };
     }
 
-    private Bundle WithPreviewVariables(Snapshot state, StackPreview? preview, Bundle bundle) =>
-        preview is null
-            ? bundle
-            : bundle with
-            {
-                StoredVariables = cipher.AddPreviewVariables(state, preview, bundle.StoredVariables),
-            };
-
-    // A deploy would end the removal, and bring the preview back without its source.
-    private static List<string> FindPreviewProblems(Snapshot state, StackPreview preview, StackSpec stack) =>
-        state.FindStack(stack.Name)!.IsRemoved
-            ? [$"The preview {stack.Name} is being removed. Push to its branch to get a new one."]
-            : [.. PreviewRules.FindProblems(preview, stack)];
+    // A deploy would end a removal, and bring the preview back without its source.
+    private static List<string> FindPreviewProblems(Snapshot state, StackSpec stack) =>
+        state.FindStack(stack.Name) switch
+        {
+            { Preview: not null, IsRemoved: true } =>
+            [
+                $"The preview {stack.Name} is being removed. Push to its branch to get a new one.",
+            ],
+            { Preview: { } preview } => [.. PreviewRules.FindProblems(preview, stack)],
+            _ => [],
+        };
 
     /// <summary>Returns the variables that the previews of a stack share.</summary>
     public DeployInputs GetPreviewInputs(string stack) =>

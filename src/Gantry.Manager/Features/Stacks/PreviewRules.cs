@@ -7,6 +7,8 @@ namespace Gantry.Manager.Features.Stacks;
 internal static class PreviewRules
 {
     private const long DefaultMemoryBytes = 512 << 20;
+    private const long DefaultProcesses = 4096;
+    private const int ShortIdLength = 12;
 
     /// <summary>A tenth of the default.</summary>
     private const long MaxCpuShares = 102;
@@ -14,13 +16,16 @@ internal static class PreviewRules
     /// <summary>Below that of a build, and far above that of other containers.</summary>
     private const int MinOomScoreAdjustment = 900;
 
-    /// <returns>One sentence for each port and route that could take requests from another stack.</returns>
+    /// <returns>One sentence for each port, route and image that may be another stack's.</returns>
     public static IEnumerable<string> FindProblems(StackPreview preview, StackSpec stack)
     {
         foreach (var service in stack.Services)
         {
             if (service.GetAllPorts().Any())
                 yield return $"Service '{service.Name}' publishes a port, which a preview cannot. Write 'ports: !reset []' for it in {StackPreview.FileName}.";
+
+            if (service.Container.GetImages().FirstOrDefault(IsImageId) is { } id)
+                yield return $"Service '{service.Name}' names the image {id} by its ID, which may be that of another stack. Give it a name in a registry.";
 
             var hosts = service.Ingress.SelectMany(route => route.Hosts.DefaultIfEmpty("*"));
             if (hosts.FirstOrDefault(host => !IsOwnHost(preview, host)) is { } foreign)
@@ -45,6 +50,11 @@ internal static class PreviewRules
             ],
         };
 
+    // The engine also accepts the beginning of an ID.
+    private static bool IsImageId(string image) =>
+        image.StartsWith("sha256:", StringComparison.Ordinal)
+        || (image.Length >= ShortIdLength && image.All(char.IsAsciiHexDigit));
+
     private static bool IsOwnHost(StackPreview preview, string host) =>
         host == preview.GetHost()
         || (
@@ -55,13 +65,11 @@ internal static class PreviewRules
         (
             container with
             {
-                Limits =
-                    container.Limits.MemoryBytes > 0
-                        ? container.Limits
-                        : container.Limits with
-                        {
-                            MemoryBytes = DefaultMemoryBytes,
-                        },
+                Limits = container.Limits with
+                {
+                    MemoryBytes = container.Limits.MemoryBytes > 0 ? container.Limits.MemoryBytes : DefaultMemoryBytes,
+                    Pids = container.Limits.Pids > 0 ? container.Limits.Pids : DefaultProcesses,
+                },
                 Reservation = ComputeResources.None,
             }
         )

@@ -3,6 +3,7 @@ using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.ProjectFiles;
+using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Stacks;
 
@@ -35,8 +36,14 @@ internal sealed class RemoveStackOperation(ControlOperationExecutor executor)
         if (volumes && FindOtherUse(context.Tx.State, name) is { } problem)
             return new StackChangeOutcome.Rejected(problem);
 
-        var kept = context
-            .Tx.State.GetVolumes(name)
+        var warnings = ListWarnings(context.Tx.State, stack, volumes);
+        return context.RemoveStack(stack, volumes) with { Warnings = warnings };
+    }
+
+    private static List<string> ListWarnings(Snapshot state, Stack stack, bool volumes)
+    {
+        var kept = state
+            .GetVolumes(stack.Name)
             .Where(volume => volume.Nodes.Count > 0)
             .Select(volume => volume.Name)
             .Where(ProjectVolumeName.HoldsFolder)
@@ -44,11 +51,11 @@ internal sealed class RemoveStackOperation(ControlOperationExecutor executor)
         List<string> warnings = [];
         if (volumes && kept.Count > 0 && stack.Preview is null)
             warnings.Add(ProjectVolumeName.DescribeKept(kept));
-        if (volumes && DescribeStoredValues(context.Tx.State, name) is { } values)
+        if (volumes && DescribeStoredValues(state, stack.Name) is { } values)
             warnings.Add(values);
-        if (context.Tx.State.GetPreviews(name).Select(preview => preview.Name).ToList() is [_, ..] previews)
+        if (state.GetPreviews(stack.Name).Select(preview => preview.Name).ToList() is [_, ..] previews)
             warnings.Add($"Its previews are deleted with their volumes: {string.Join(", ", previews)}.");
-        return context.RemoveStack(stack, volumes) with { Warnings = warnings };
+        return warnings;
     }
 
     private static string? DescribeStoredValues(Snapshot state, string stack)

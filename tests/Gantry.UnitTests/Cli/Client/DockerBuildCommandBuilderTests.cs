@@ -1,4 +1,3 @@
-using Gantry.Cli.Client;
 using Gantry.Compose;
 using Gantry.Compose.Projects;
 using Gantry.Model.Secrets;

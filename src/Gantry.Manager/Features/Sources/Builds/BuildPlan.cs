@@ -3,7 +3,6 @@ using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
-using Gantry.Model;
 using Gantry.Model.Ids;
 using Gantry.Model.Images;
 using Gantry.Model.Nodes;
@@ -90,12 +89,12 @@ internal sealed record BuildPlan(IReadOnlyDictionary<string, PlannedImage> BySer
 
     /// <summary>Chooses the architecture of a builder that suits all missing images, preferably that of most nodes.</summary>
     /// <exception cref="ApiProblemException">There is no such builder.</exception>
-    public string ChooseArchitecture(Snapshot state)
+    public string ChooseArchitecture(Snapshot state, string stack)
     {
         var builders = BuildQueue.ListBuilders(state).ToList();
         var names = FormatMissing();
         if (builders is [])
-            throw ApiProblemFactory.CreateNoBuilder(DescribeNoBuilder(state, names));
+            throw ApiProblemFactory.CreateNoBuilder(DescribeNoBuilder(state, stack, names));
 
         return builders
             .Where(node => Missing.All(image => image.CanBuildOn(node)))
@@ -127,10 +126,11 @@ internal sealed record BuildPlan(IReadOnlyDictionary<string, PlannedImage> BySer
             throw ApiProblemFactory.CreateRefused(problems);
     }
 
-    private static string DescribeNoBuilder(Snapshot state, string services)
+    private static string DescribeNoBuilder(Snapshot state, string stack, string services)
     {
         var node = state.Nodes.ToList() is [var only] ? only.Name : "NODE";
-        return $"The image of {services} must be built, and no node may build. An operator can allow it with 'gantry node update {node} --label-add {ClusterBuild.NodeLabel}=true'. {ClusterBuild.Consent} "
+        var retry = state.FindByName<GitSource>(stack) is null ? "" : $", and then run 'gantry source sync {stack}'";
+        return $"The image of {services} must be built, and no node may build. An operator can allow it with 'gantry node update {node} --label-add {ClusterBuild.NodeLabel}=true'{retry}. {ClusterBuild.Consent} "
             + "Or build and push the image in CI, and name it under 'image' with the tag ${GANTRY_COMMIT}.";
     }
 }

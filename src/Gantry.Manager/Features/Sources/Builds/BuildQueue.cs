@@ -31,7 +31,7 @@ internal static class BuildQueue
         && !ListFree(state, source.Build.Architecture).Any();
 
     /// <summary>Whether a job is building on the node, or still stopping there.</summary>
-    public static bool IsBusy(Snapshot state, Node node) =>
+    private static bool IsBusy(Snapshot state, Node node) =>
         state
             .Services.Where(service => ClusterBuild.IsJob(service) && BuilderSpec.RunsOn(service, node))
             .Any(job =>

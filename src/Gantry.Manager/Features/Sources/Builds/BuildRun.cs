@@ -4,7 +4,6 @@ using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
-using Gantry.Model;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
@@ -72,22 +71,31 @@ internal sealed class BuildRun(
             return false;
 
         using var git = reader.Connect(source);
+        if (await RunUntilInterruptedAsync(token => BuildAsync(git, source, job, token), ct) is not { } checkout)
+            return false;
+
+        await DeployAsync(checkout, ct);
+        await FinishAsync(hasSucceeded: true, ct);
+        return true;
+    }
+
+    /// <returns>Null if the build was superseded, or had to make way for another.</returns>
+    private async Task<CommitCheckout?> RunUntilInterruptedAsync(
+        Func<CancellationToken, Task<CommitCheckout>> build,
+        CancellationToken ct
+    )
+    {
         using var cts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var interruption = attempt.WaitUntilAsync(
-            state => FindSource(state) is not { } current || BuildQueue.MustYield(state, current),
+            state => FindSource(state) is not { } source || BuildQueue.MustYield(state, source),
             cts.Token
         );
-        var building = BuildAsync(git, source, job, cts.Token);
+        var building = build(cts.Token);
         var isInterrupted = await Task.WhenAny(building, interruption) == interruption;
         await cts.CancelAsync();
         await Task.WhenAll(building, interruption).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         ct.ThrowIfCancellationRequested();
-        if (isInterrupted)
-            return false;
-
-        await DeployAsync(await building, ct);
-        await FinishAsync(hasSucceeded: true, ct);
-        return true;
+        return isInterrupted ? null : await building;
     }
 
     /// <returns>Null if the source no longer needs this build.</returns>

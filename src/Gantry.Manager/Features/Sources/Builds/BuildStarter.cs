@@ -1,6 +1,5 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.NodeOperations;
-using Gantry.Manager.State;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
@@ -27,7 +26,7 @@ internal static class BuildStarter
                 $"Stack {name} is stopped, so it cannot run the build of commit {commit}. Start it with: gantry stack start {name}"
             );
 
-        var architecture = files.Images.ChooseArchitecture(tx.State);
+        var architecture = files.Images.ChooseArchitecture(tx.State, name);
 
         // The job needs a stack. Before its first deploy, that has revision 0.
         if (tx.State.FindStack(name) is null)

@@ -6,10 +6,8 @@ using Gantry.Compose.Projects;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
-using Gantry.Model;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
-using Gantry.Model.Images;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
@@ -44,7 +42,7 @@ internal sealed class BuilderSession(NodeClient nodeClient, ServiceTask task, lo
     /// <param name="root">The folder of the checkout.</param>
     public Task SendFilesAsync(string root, CancellationToken ct) =>
         PipeAsync(
-            archive => TarFile.CreateFromDirectoryAsync(root, archive, includeBaseDirectory: false, ct),
+            archive => WriteArchiveAsync(root, archive, ct),
             archive => ExtractAsync($"rm -rf {FilesFolder}; mkdir -p {FilesFolder}", FilesFolder, archive, ct)
         );
 
@@ -122,6 +120,22 @@ internal sealed class BuilderSession(NodeClient nodeClient, ServiceTask task, lo
     private static NodeOperationException CreateLostError(string reason) =>
         new($"The builder has stopped unexpectedly. {reason.Split('\n')[0]}".TrimEnd()) { IsTransient = true };
 
+    // TarFile.CreateFromDirectory leaves out the names that begin with a dot.
+    private static async Task WriteArchiveAsync(string root, Stream archive, CancellationToken ct)
+    {
+        await using var writer = new TarWriter(archive, leaveOpen: true);
+        var folders = new Queue<DirectoryInfo>([new DirectoryInfo(root)]);
+        while (folders.TryDequeue(out var folder))
+        {
+            foreach (var entry in folder.EnumerateFileSystemInfos())
+            {
+                await writer.WriteEntryAsync(entry.FullName, Path.GetRelativePath(root, entry.FullName), ct);
+                if (entry is DirectoryInfo { LinkTarget: null } child)
+                    folders.Enqueue(child);
+            }
+        }
+    }
+
     // The failure of the writer becomes that of the reader.
     private static async Task PipeAsync(Func<Stream, Task> write, Func<Stream, Task> read)
     {
@@ -165,11 +179,13 @@ internal sealed class BuilderSession(NodeClient nodeClient, ServiceTask task, lo
         CancellationToken ct
     )
     {
-        // The network of the builder's container is the only one that its engine has.
+        // The builder's engine has only the network of its container. It has no images except for the bases that were just built,
+        // so it always pulls the others.
         var build = service.Build! with
         {
             Network = service.Build.Network == "none" ? "none" : "host",
             Platforms = [],
+            Pull = false,
             Provenance = "false",
             Sbom = null,
         };

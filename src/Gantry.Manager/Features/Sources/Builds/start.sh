@@ -6,6 +6,7 @@ stop() {
   killall -q docker-buildx dockerd || true
   wait
   rm -rf /var/lib/docker/gantry/files
+  [ ! -e /run/disk-full ] || rm -rf /var/lib/docker/* || true
   exit "$1"
 }
 trap 'stop 0' TERM

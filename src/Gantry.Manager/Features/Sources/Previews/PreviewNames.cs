@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Gantry.Model;
 using Gantry.Model.Ids;
 using Gantry.Model.Stacks;
 

@@ -12,18 +12,20 @@ internal static class PreviewReconciler
 {
     private const int MaxShownProblems = 5;
 
-    /// <param name="branches">The result of <see cref="PreviewBranches"/>.</param>
     /// <returns>The source, with what it has seen.</returns>
-    public static GitSource Apply(ChangeContext context, GitSource parent, IReadOnlyDictionary<string, string> branches)
+    public static GitSource Apply(ChangeContext context, GitSource parent, PreviewBranches branches)
     {
         var tx = context.Tx;
         var pushed = branches
-            .Keys.Where(branch => parent.SeenBranches?.GetValueOrDefault(branch) != branches[branch])
+            .Commits.Keys.Where(branches.MayHavePreview)
+            .Where(branch => parent.SeenBranches?.GetValueOrDefault(branch) != branches.Commits[branch])
             .ToList();
         foreach (var stack in tx.State.GetPreviews(parent.Stack).ToList().TakeWhile(_ => !tx.IsFull))
         {
-            var (branch, source) = (stack.Preview!.Branch, tx.State.FindByName<GitSource>(stack.Name)!);
-            if (!branches.ContainsKey(branch))
+            var (branch, source) = (stack.Preview!.Branch, tx.State.FindByName<GitSource>(stack.Name));
+            if (source is null)
+                Remove(context, stack, "it was deployed by hand during its removal");
+            else if (!branches.MayHavePreview(branch))
                 Remove(context, stack, "its branch was deleted, or no longer matches");
             else if (pushed.Remove(branch))
                 Update(
@@ -58,7 +60,7 @@ internal static class PreviewReconciler
 
         return parent with
         {
-            SeenBranches = branches.ExceptBy(pushed, branch => branch.Key).ToDictionary(),
+            SeenBranches = branches.Commits.ExceptBy(pushed, branch => branch.Key).ToDictionary(),
             PreviewProblem = problems is [] ? null : string.Join('\n', problems.Take(MaxShownProblems)),
         };
     }

@@ -1,3 +1,5 @@
+using Gantry.Compose;
+using Gantry.Compose.Reading;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.Features.Stacks;
@@ -61,7 +63,7 @@ internal sealed class PreviewSetup(StateStore store, CommitReader reader)
             var (reference, _) = await git.ResolveAsync(source.PinnedRef ?? source.Settings.Ref, ct);
             var checkout = await reader.CheckOutAsync(git, source, reference, ct);
             return new(
-                branches,
+                branches.Commits,
                 [
                     .. DescribeRules(source.Stack, after),
                     .. await InspectAsync(source, checkout, ct),
@@ -155,7 +157,9 @@ internal sealed class PreviewSetup(StateStore store, CommitReader reader)
         if (files.Stack is not { } stack)
             return
             [
-                $"The compose files are invalid without the variables of {preview.Parent}, or with {StackPreview.FileName}.",
+                .. from problem in ((ComposeReadResult.ValidationFailure)files.Gathered.Reading).Problems
+                where problem.Severity == ProblemSeverity.Error
+                select files.Checkout.HideRoot(ComposeProblemFormatter.FormatSingleLine(problem)),
             ];
 
         var caller = new Caller("git", AccessLevel.Write)

@@ -3,13 +3,12 @@ using Gantry.Model.Sources;
 using Gantry.SystemTests.Testing;
 using Gantry.Testing;
 using Gantry.Testing.Docker;
-using Gantry.Testing.Machine;
 
 namespace Gantry.SystemTests.Tasks;
 
 /// <summary>Builds commits with a real Docker Engine and BuildKit inside the builder.</summary>
 [Collection(nameof(Alone))]
-public sealed class BuildTests(LocalEngine engine) : IClassFixture<LocalEngine>, IAsyncLifetime
+public sealed class BuilderTests(LocalEngine engine) : IClassFixture<LocalEngine>, IAsyncLifetime
 {
     private const string Base = """
         FROM scratch
@@ -94,9 +93,9 @@ public sealed class BuildTests(LocalEngine engine) : IClassFixture<LocalEngine>,
         await RunAsync($"gantry env set -p {_stack} COLOUR=red TOKEN=stored --yes; gantry source sync {_stack}");
 
         Assert.Equal(
-            $"red {"from-file".Length + "stored".Length} long page runs",
+            $"red {"from-file".Length + "stored".Length} long page runs .dockerignore {longPath[..90]} link page result run",
             await RunAsync(
-                $"gantry exec {_stack}_web sh -c 'cd /app; test ! -e ignored && echo $(cat result) $(cat link) $(cat page) $(./run)'"
+                $"gantry exec {_stack}_web sh -c 'cd /app; echo $(cat result) $(cat link) $(cat page) $(./run) $(ls -A)'"
             )
         );
     }
@@ -126,10 +125,10 @@ public sealed class BuildTests(LocalEngine engine) : IClassFixture<LocalEngine>,
 
         Assert.Contains(
             "killed at its memory limit of 400MiB",
-            await FailAsync("head -c 900M /dev/zero | tail"),
+            await FailAsync("dd if=/dev/zero of=/dev/null bs=900M count=1"),
             StringComparison.Ordinal
         );
-        var full = await FailAsync("for i in $(seq 100); do head -c 20M /dev/zero >>/big; sleep 0.05; done");
+        var full = await FailAsync("for i in $(seq 100); do dd if=/dev/zero bs=1M count=20 >>/big; sleep 0.05; done");
         Assert.Contains("disk of its node was nearly full", full, StringComparison.Ordinal);
         Assert.DoesNotContain("No space left", full, StringComparison.Ordinal);
         Assert.Matches("(?s)build of web has failed.*the reason", await FailAsync("seq 500; echo the reason; false"));
