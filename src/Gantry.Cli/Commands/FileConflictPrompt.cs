@@ -1,4 +1,3 @@
-using Gantry.Cli.Commands.Sources;
 using Gantry.Cli.Output;
 using Gantry.Client;
 using Gantry.Model.Api;

@@ -1,6 +1,5 @@
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Projects;
-using Gantry.Cli.Commands.Sources;
 using Gantry.Cli.Output;
 using Gantry.Cli.Output.Progress;
 using Gantry.Client;

@@ -3,7 +3,7 @@ using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Sources;
 
-namespace Gantry.Cli.Commands.Sources;
+namespace Gantry.Cli.Commands;
 
 /// <summary>Offers to let the only node of a cluster build. <c>--yes</c> is no answer.</summary>
 internal static class BuilderPrompt

@@ -5,7 +5,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Sources;
 
-namespace Gantry.Cli.Commands.Sources;
+namespace Gantry.Cli.Commands.Deployments;
 
 /// <summary>Follows the build of a commit until the commit is deployed, and shows its log.</summary>
 /// <param name="commit">Its full hash.</param>
