@@ -110,7 +110,7 @@ a_build_that_exhausts_memory_fails_alone() {
     printf "FROM scratch\nCOPY busybox /bin/\nRUN [\"/bin/busybox\", \"--install\", \"/bin\"]\n" >Dockerfile
     git add .; git commit -qm one
     gantry node update vm1 --label-add gantry.build=true; gantry cluster update --builder-image localhost/lab/builder:1
-    gantry deploy built --git root@10.98.0.1:/srv/built --git-key-file /root/.ssh/id_ed25519 --interval 24h \
+    gantry deploy built --git root@10.98.0.1:/srv/built --git-key-file ~/.ssh/id_ed25519 --interval 24h \
       --git-host-key "$(ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub | cut -d" " -f2)"
     before="$(docker ps -qf name=-web)"
     echo "RUN dd if=/dev/zero of=/dev/null bs=1500M count=1" >>Dockerfile; git commit -qam two

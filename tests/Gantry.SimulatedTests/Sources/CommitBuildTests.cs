@@ -38,6 +38,26 @@ public sealed class CommitBuildTests
     }
 
     [Fact]
+    public async Task A_single_server_is_offered_the_label_in_a_terminal_and_yes_is_no_answer()
+    {
+        await using var shop = await BuiltShop.StartAsync();
+        var cluster = shop.Cluster;
+        await cluster.RunAsync($"node update {cluster.Nodes[0]} --label-rm gantry.build");
+        var asking = shop.Follow.Replace(" --yes", "", StringComparison.Ordinal);
+        (cluster.Client.IsTerminal, cluster.Client.Input) = (true, "y\n");
+
+        Assert.Contains(
+            "GANTRY_COMMIT",
+            (await cluster.RunAsync(shop.Follow, ExitCode.Error)).Error,
+            StringComparison.Ordinal
+        );
+        var accepted = await cluster.RunAsync(asking);
+
+        Assert.Contains("runs code on that node", accepted.Out + accepted.Error, StringComparison.Ordinal);
+        Assert.Equal(["v1"], shop.ListVersions());
+    }
+
+    [Fact]
     public async Task A_stored_variable_in_a_build_argument_leads_to_a_build()
     {
         await using var shop = await BuiltShop.StartAsync();

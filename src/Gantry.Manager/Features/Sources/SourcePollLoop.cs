@@ -34,6 +34,7 @@ internal sealed class SourcePollLoop(
 
     protected override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
     {
+        ForgetRemovedSources();
         var now = Time.GetUtcNow();
         List<(GitSource Source, DateTimeOffset DueAt)> idle = [];
         foreach (var source in state.GetAll<GitSource>().Where(source => !SourceStateReader.IsPaused(state, source)))
@@ -68,6 +69,18 @@ internal sealed class SourcePollLoop(
     {
         await Task.WhenAll(ListRunning()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _polls.Clear();
+    }
+
+    // Previews come and go, and a new source of the same name is due at once.
+    private void ForgetRemovedSources()
+    {
+        foreach (var stack in _fetchedAt.Keys.Where(stack => Store.Current.FindByName<GitSource>(stack) is null))
+        {
+            if (_polls.GetValueOrDefault(stack) is { Work.IsCompleted: false })
+                continue;
+            _polls.Remove(stack);
+            _fetchedAt.TryRemove(stack, out _);
+        }
     }
 
     private async Task<DateTimeOffset> GetDueTimeAsync(Snapshot state, GitSource source, DateTimeOffset now)

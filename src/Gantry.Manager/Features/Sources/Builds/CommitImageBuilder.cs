@@ -6,6 +6,7 @@ using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
+using Gantry.Model.Services;
 using Gantry.Model.Sources;
 
 namespace Gantry.Manager.Features.Sources.Builds;
@@ -38,28 +39,21 @@ internal sealed class CommitImageBuilder(
         await builder.SendSecretsAsync(values, secrets.CreateDockerConfig(stack.Name), ct);
         await builder.SendFilesAsync(files.Checkout.Root, ct);
 
-        var (bases, folder) = (services.SelectMany(BuildOrder.ListBases).ToHashSet(), files.GetRelativeFolder());
+        var bases = services.SelectMany(BuildOrder.ListBases).ToHashSet();
+        var folder = files.GetRelativeFolder();
         try
         {
-            foreach (var declared in services)
+            foreach (var service in services)
             {
-                var service = build.IsRebuild
-                    ? declared with
-                    {
-                        Build = declared.Build! with { NoCache = true },
-                    }
-                    : declared;
-                if (bases.Contains(service.Name))
-                    await builder.BuildBaseAsync(stack, service, folder, ct);
+                // A base is built twice, and the second time from the cache.
+                var isBase = bases.Contains(service.Name);
+                var first = build.IsRebuild ? WithoutCache(service) : service;
+                if (isBase)
+                    await builder.BuildBaseAsync(stack, first, folder, ct);
                 if (!missing.TryGetValue(service.Name, out var hash))
                     continue;
 
-                var manifest = await builder.BuildAsync(
-                    stack,
-                    bases.Contains(service.Name) ? declared : service,
-                    folder,
-                    ct
-                );
+                var manifest = await builder.BuildAsync(stack, isBase ? service : first, folder, ct);
                 await ImportAsync(builder, stack.Name, ClusterBuild.FormatTag(hash, build.Architecture), manifest, ct);
             }
         }
@@ -70,6 +64,12 @@ internal sealed class CommitImageBuilder(
             );
         }
     }
+
+    private static ServiceSpec WithoutCache(ServiceSpec service) =>
+        service with
+        {
+            Build = service.Build! with { NoCache = true },
+        };
 
     // As in a push, only the blobs that the repository lacks are copied.
     private async Task ImportAsync(BuilderSession builder, string stack, string tag, byte[] json, CancellationToken ct)

@@ -100,17 +100,18 @@ internal static class PreviewReconciler
             HostKey = parent.HostKey,
             Owner = parent.Owner,
             IsOwnerRemoved = parent.IsOwnerRemoved,
-            Reporting =
-                parent.Reporting is { } reporting && reporting.RepositoryUrl != source.Reporting?.RepositoryUrl
-                    ? reporting with
-                    {
-                        Posted = null,
-                        PendingCommits = null,
-                        Problem = null,
-                    }
-                : parent.Reporting is null ? null
-                : source.Reporting,
+            Reporting = InheritReporting(source.Reporting, parent.Reporting),
         };
+
+    // A preview posts to the same server as its parent, and keeps its own record of what it has posted.
+    private static CommitStatusReporting? InheritReporting(CommitStatusReporting? own, CommitStatusReporting? parent)
+    {
+        if (parent is null)
+            return null;
+        if (own?.RepositoryUrl == parent.RepositoryUrl)
+            return own;
+        return parent with { Posted = null, PendingCommits = null, Problem = null };
+    }
 
     // Removal deletes all that has the name of the stack, so a preview must find none of it.
     private static string? FindObstacle(Snapshot state, GitSource parent, string name)
@@ -134,14 +135,7 @@ internal static class PreviewReconciler
     {
         var (name, now) = (PreviewNames.GetStackName(preview), context.Now);
         context.Tx.Put(new Stack(name, 0, 0, now, now, context.Actor.Name) { Preview = preview });
-
-        // The poll loop may remember an earlier preview of this name, with another number of requests.
-        var source = new GitSource(name, parent.Settings, [])
-        {
-            PushedAt = now,
-            UpdatedAt = now,
-            PollRequests = now.UtcTicks,
-        };
+        var source = new GitSource(name, parent.Settings, []) { PushedAt = now, UpdatedAt = now };
         context.Tx.Put(Inherit(source, parent, preview.Branch));
         context.RecordEvent(
             SourceEventType.PreviewCreated,

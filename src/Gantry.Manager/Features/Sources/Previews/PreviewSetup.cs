@@ -45,7 +45,7 @@ internal sealed class PreviewSetup(StateStore store, CommitReader reader)
     {
         var (before, after) = (previous?.Settings.Previews, source.Settings.Previews);
         if (after is null)
-            return new(SeenBranches: null, DescribeRemoval(source.Stack));
+            return new(SeenBranches: null, DescribeRemoval(source.Stack, isKept: _ => false));
         if (after == before)
             return new(SeenBranches: null, []);
 
@@ -65,6 +65,7 @@ internal sealed class PreviewSetup(StateStore store, CommitReader reader)
             return new(
                 branches.Commits,
                 [
+                    .. DescribeRemoval(source.Stack, branches.MayHavePreview),
                     .. DescribeRules(source.Stack, after),
                     .. await InspectAsync(source, checkout, ct),
                     .. FindCertificateWarning(after),
@@ -99,10 +100,16 @@ internal sealed class PreviewSetup(StateStore store, CommitReader reader)
             $"A preview is deleted with its volumes, without a question: with its branch, {PreviewSettings.MaxIdleTime.Days} days after its last push, or when {stack} stops having previews.",
         ];
 
-    private string[] DescribeRemoval(string parent) =>
-        store.Current.GetPreviews(parent).Select(stack => stack.Name).ToList() is [_, ..] names
-            ? [$"These previews are deleted with their volumes: {string.Join(", ", names)}."]
-            : [];
+    /// <param name="isKept">Whether a branch keeps its preview.</param>
+    private string[] DescribeRemoval(string parent, Func<string, bool> isKept)
+    {
+        var names = store
+            .Current.GetPreviews(parent)
+            .Where(stack => !isKept(stack.Preview!.Branch))
+            .Select(stack => stack.Name)
+            .ToList();
+        return names is [] ? [] : [$"These previews are deleted with their volumes: {string.Join(", ", names)}."];
+    }
 
     private IEnumerable<string> FindCertificateWarning(PreviewSettings settings)
     {

@@ -3,6 +3,7 @@ using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.State;
 using Gantry.Model.Certificates;
 using Gantry.Model.Ingress;
+using Gantry.Model.Stacks;
 using SampleObjects = Gantry.UnitTests.Manager.State.SampleObjects;
 
 namespace Gantry.UnitTests.Manager.Features.Ingress;
@@ -39,6 +40,17 @@ public sealed class RequiredIngressCertificateFinderTests
     [Fact]
     public void A_cluster_certificate_is_served_until_an_ACME_certificate_is_issued() =>
         Assert.Equal(["auto:auto.test", "internal:auto.test", "internal:own.test"], Due(Now));
+
+    [Fact]
+    public void Previews_share_a_wildcard_certificate_if_their_domain_has_a_DNS_provider()
+    {
+        _tx.Put(new Stack("shop-auto", 1, 1, Now, Now, "git") { Preview = new("shop", "auto", "auto", "test") });
+        Assert.Contains("auto:auto.test", Due(Now));
+
+        _tx.Put(new DnsProvider("test", new("rfc2136"), []));
+
+        Assert.Equal(["auto:*.test"], Due(Now).Where(name => name.StartsWith("auto:", StringComparison.Ordinal)));
+    }
 
     [Fact]
     public void A_certificate_is_renewed_when_a_third_of_its_lifetime_remains()
