@@ -58,9 +58,12 @@ internal static class PreviewReconciler
             pushed.Remove(branch);
         }
 
+        // What is unchanged stays the same object, so that a poll without news writes nothing.
+        var seen = branches.Commits.ExceptBy(pushed, branch => branch.Key).ToDictionary();
+        var isUnchanged = parent.SeenBranches?.ToHashSet().SetEquals(seen) is true;
         return parent with
         {
-            SeenBranches = branches.Commits.ExceptBy(pushed, branch => branch.Key).ToDictionary(),
+            SeenBranches = isUnchanged ? parent.SeenBranches : seen,
             PreviewProblem = problems is [] ? null : string.Join('\n', problems.Take(MaxShownProblems)),
         };
     }
@@ -150,7 +153,7 @@ internal static class PreviewReconciler
         var next = Inherit(source, parent, preview.Branch);
         var isSame = preview == stack.Preview && ToJson(source.Settings) == ToJson(next.Settings);
         context.Tx.Put(stack with { Preview = preview });
-        context.Tx.Put(isSame ? next : next.RequestReread(context.Now));
+        context.Tx.Put(isSame ? next with { Settings = source.Settings } : next.RequestReread(context.Now));
     }
 
     private static string ToJson(GitSettings settings) =>
