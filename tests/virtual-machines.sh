@@ -115,8 +115,9 @@ a_build_that_exhausts_memory_fails_alone() {
     before="$(docker ps -qf name=-web)"
     echo "RUN dd if=/dev/zero of=/dev/null bs=1500M count=1" >>Dockerfile; git commit -qam two
     (while sleep 1; do curl -fsSm 60 -H "Host: shop.test" http://127.0.0.1/ || echo failed; done) >/tmp/answers 2>&1 &
-    (gantry source sync built 2>&1 || true) | grep "killed at its memory limit"
+    gantry source sync built 2>&1 | tee /tmp/build || true
     kill $!
+    grep -q "killed at its memory limit" /tmp/build
     grep -q vm1 /tmp/answers; test -z "$(grep failed /tmp/answers)"; test "$(docker ps -qf name=-web)" = "$before"
     gantry stack rm built --yes'
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Gantry.Cli.Commands.Tasks;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
@@ -16,7 +17,7 @@ internal sealed class BuildMonitor(CommandContext context, string stack, string 
 
     /// <summary>By job. A build that starts again gets another.</summary>
     private readonly Dictionary<string, Task> _logs = [];
-    private readonly HashSet<string> _shownProblems = [];
+    private readonly ConcurrentDictionary<string, bool> _shownLines = [];
 
     public bool ShowsLog { get; init; }
 
@@ -78,7 +79,7 @@ internal sealed class BuildMonitor(CommandContext context, string stack, string 
     {
         if (source.BuildJob is { } job && !_logs.ContainsKey(job))
             _logs[job] = PrintLogAsync(job, ct);
-        if (IsPending(source) && source.Problem is { } problem && _shownProblems.Add(problem))
+        if (IsPending(source) && source.Problem is { } problem && _shownLines.TryAdd(problem, true))
             context.Printer.WriteNote(TerminalTextSanitizer.Sanitize(problem));
     }
 
@@ -86,10 +87,14 @@ internal sealed class BuildMonitor(CommandContext context, string stack, string 
     private async Task PrintLogAsync(string job, CancellationToken ct)
     {
         var query = new LogQuery(Follow: true, null, null, null);
-        await foreach (
-            var line in new LogFollower(context.Api, query, context.Time).ReadAsync(ServiceApi.ReadLogs.Bind(job), ct)
-        )
+        var lines = new LogFollower(context.Api, query, context.Time).ReadAsync(ServiceApi.ReadLogs.Bind(job), ct);
+        await foreach (var line in lines)
+        {
+            if (line.Stream == LogLine.OwnStream)
+                continue;
+            _shownLines.TryAdd(line.Text, true);
             context.Printer.WriteNote(TerminalTextSanitizer.Sanitize(line.Text));
+        }
     }
 
     private DeploymentId? ToDeployment(SourceItem? source)
@@ -112,7 +117,7 @@ internal sealed class BuildMonitor(CommandContext context, string stack, string 
             $"Push a fix, or try again with: gantry source sync {stack}"
         )
         {
-            Details = lines[1..],
+            Details = [.. lines.Skip(1).Where(line => !_shownLines.ContainsKey(line))],
         };
     }
 }
