@@ -31,6 +31,7 @@ internal sealed class BuilderSession(NodeClient nodeClient, ServiceTask task, lo
     private const int Failed = 10;
     private const int OutOfMemory = 11;
     private const int DiskFull = 12;
+    private const int EngineEnded = 13;
 
     private Dictionary<string, SecretSpec> _secrets = [];
 
@@ -214,6 +215,7 @@ internal sealed class BuilderSession(NodeClient nodeClient, ServiceTask task, lo
             OutOfMemory =>
                 $"was killed at its memory limit of {ByteSizeFormatter.Format(memoryBytes)}. An administrator can change that with: gantry cluster update --build-memory SIZE",
             DiskFull => "was stopped, because the disk of its node was nearly full. Free some space there.",
+            EngineEnded => "has failed, because the Docker Engine of its builder has ended. Check the builder's image.",
             _ => throw CreateLostError(code is null ? lastLines : ""),
         };
         return reason is null

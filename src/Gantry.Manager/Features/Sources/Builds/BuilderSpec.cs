@@ -17,8 +17,8 @@ internal static class BuilderSpec
     private const long MinMemoryBytes = 256 << 20;
     private const long MaxProcesses = 4096;
 
-    /// <summary>The lowest weight that the kernel accepts.</summary>
-    private const long CpuShares = 2;
+    /// <summary>A sixteenth of the default. With the lowest weight, a fix could not be built while a service uses all cores.</summary>
+    private const long CpuShares = 64;
 
     private const int FirstToBeKilled = 1000;
 

@@ -18,4 +18,5 @@ fi
 [ ! -e /run/engine-ended ] || tail -n 5 /run/engine.log | tee /proc/1/fd/1 >&2
 [ ! -e /run/disk-full ] || exit 12
 [ "$(count_kills)" = "$kills" ] || exit 11
+[ ! -e /run/engine-ended ] || exit 13
 exit 10

@@ -4,6 +4,8 @@ set -eu
 
 stop() {
   killall -q docker-buildx dockerd || true
+  [ -z "${engine:-}" ] || wait "$engine"
+  killall -q containerd || true
   wait
   rm -rf /var/lib/docker/gantry/files
   [ ! -e /run/disk-full ] || rm -rf /var/lib/docker/* || true
@@ -25,10 +27,16 @@ if [ -f /sys/fs/cgroup/cgroup.controllers ]; then
   done 2>/dev/null
 fi
 
-(
-  dockerd --bridge none --iptables=false --ip6tables=false --ip-forward=false --userland-proxy=false >/run/engine.log 2>&1 || true
+# dockerd gives a containerd of its own only 15 s to start, which is too little for the CPU share of a build on a busy node.
+printf 'version = 2\ndisabled_plugins = ["io.containerd.grpc.v1.cri"]\n' >/run/containerd.toml
+run_daemon() {
+  "$@" >>/run/engine.log 2>&1 || true
   touch /run/engine-ended
-) &
+}
+run_daemon containerd --config /run/containerd.toml --root /var/lib/docker/containerd --address /run/containerd/containerd.sock &
+until [ -S /run/containerd/containerd.sock ] || [ -e /run/engine-ended ]; do sleep 0.02; done
+run_daemon dockerd --containerd /run/containerd/containerd.sock --bridge none --iptables=false --ip6tables=false --ip-forward=false --userland-proxy=false &
+engine=$!
 
 # The services of the node keep a twentieth of the disk, from 256 MiB to 5 GiB, and a hundredth of its inodes.
 is_disk_full() {
