@@ -15,6 +15,10 @@ internal sealed class BuildSpeed(BenchmarkRun run, GitServer git, ServerProcess 
     /// <summary>That of the sandbox, which containers reach.</summary>
     private const string MirrorAddress = "192.0.2.2";
 
+    /// <summary>What <c>docker build</c> runs. The client of the sandbox lacks it.</summary>
+    private static readonly string DockerBuild =
+        $"{Environment.GetEnvironmentVariable("GANTRY_DEV_CACHE")}/debian/builder/usr/libexec/docker/cli-plugins/docker-buildx build";
+
     private const string Dockerfile = """
         FROM lab/debian:12
         WORKDIR /app
@@ -110,7 +114,7 @@ internal sealed class BuildSpeed(BenchmarkRun run, GitServer git, ServerProcess 
             latencies.Add(
                 (
                     await MeasureBesideAsync("gantry source sync pushed", ct),
-                    await MeasureBesideAsync($"DOCKER_BUILDKIT=1 docker build -q {git.GetPath("app")}", ct)
+                    await MeasureBesideAsync($"{DockerBuild} -q {git.GetPath("app")}", ct)
                 )
             );
         }
@@ -177,7 +181,7 @@ internal sealed class BuildSpeed(BenchmarkRun run, GitServer git, ServerProcess 
 
     private Task DeployPlainAsync(int version, CancellationToken ct) =>
         RunAsync(
-            $"DOCKER_BUILDKIT=1 docker build -q -t plain:{version} {git.GetPath("app")}; VERSION={version} gantry deploy plain --yes -f {git.GetPath("plain.yaml")}",
+            $"{DockerBuild} -q -t plain:{version} {git.GetPath("app")}; VERSION={version} gantry deploy plain --yes -f {git.GetPath("plain.yaml")}",
             ct
         );
 
