@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Gantry.SystemTests.Labs;
 using Gantry.SystemTests.Testing;
 using Microsoft.Playwright;
@@ -77,16 +78,13 @@ public sealed class RequestReleaseTests
         await StudyAsync(cluster);
 
         await RunAsync("sed -i 's/5%, watch: 8s/off/' compose.yaml; commit failing; gantry source sync shop");
-        await WaitForNotificationAsync("earlier: version failing");
+        await WaitForNotificationAsync("last release before the errors .*(just before|min earlier): version failing");
 
-        Task WaitForNotificationAsync(string text) =>
+        Task WaitForNotificationAsync(string pattern) =>
             Eventually.HoldsAsync(
-                _ =>
-                    Task.FromResult(
-                        receiver.List("/hook").Exists(sent => sent.Body.Contains(text, StringComparison.Ordinal))
-                    ),
+                _ => Task.FromResult(receiver.List("/hook").Exists(sent => Regex.IsMatch(sent.Body, pattern))),
                 4 * Eventually.WaitTimeout,
-                () => cluster.FormatDiagnosticsAsync($"a notification says '{text}'"),
+                () => cluster.FormatDiagnosticsAsync($"a notification matches '{pattern}'"),
                 Ct
             );
 
