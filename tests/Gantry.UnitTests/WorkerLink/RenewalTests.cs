@@ -25,18 +25,22 @@ public sealed class RenewalTests
         var node = await rig.JoinClusterAsync(folder: folder);
         using var managerClient = rig.CreateClient(node, folder);
         await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
+
+        // On the manager's clock, the timer of another loop could be taken for that of the renewal.
+        var workerTime = new ManualTime(time.GetUtcNow());
         using var renewal = new NodeCertificateRenewalLoop(
             managerClient,
-            time,
+            workerTime,
             NullLogger<NodeCertificateRenewalLoop>.Instance
         );
-        var others = time.Waiting;
         await renewal.StartAsync(Ct);
-        await WorkerNode.WaitUntilAsync(() => time.Waiting > others);
+        await WorkerNode.WaitUntilAsync(() => workerTime.Waiting > 0);
 
         time.Advance(TimeSpan.FromMinutes(39));
+        workerTime.Advance(TimeSpan.FromMinutes(39));
         Assert.DoesNotContain(rig.Asked, path => path.EndsWith("/renew", StringComparison.Ordinal));
         time.Advance(TimeSpan.FromMinutes(2));
+        workerTime.Advance(TimeSpan.FromMinutes(2));
         await WorkerNode.WaitUntilAsync(() =>
             managerClient.Credentials.Certificate.SerialNumber != node.Certificate.SerialNumber
         );
