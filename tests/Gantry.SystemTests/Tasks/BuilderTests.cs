@@ -149,6 +149,31 @@ public sealed class BuilderTests(LocalEngine engine) : IClassFixture<LocalEngine
         }
     }
 
+    [Fact]
+    public async Task A_build_fails_and_says_so_if_the_containerd_of_its_builder_ends()
+    {
+        var image = $"localhost/lab/{_stack}:1";
+        await HostTool.RunAsync(
+            Ct,
+            "docker",
+            "run",
+            "--name",
+            _stack,
+            BuilderImage.Name,
+            "sh",
+            "-c",
+            "rm $(which containerd)"
+        );
+        await HostTool.RunAsync(Ct, "docker", "commit", _stack, image);
+        await HostTool.RunAsync(Ct, "docker", "rm", _stack);
+        await RunAsync($"gantry cluster update --builder-image {image}");
+        await CommitAsync("services: {web: {build: base}}");
+
+        var output = await RunAsync($"! gantry deploy {_stack} --yes --git {_git.GetUrl()} 2>&1");
+
+        Assert.Contains("the Docker Engine of its builder has ended", output, StringComparison.Ordinal);
+    }
+
     private Task<string> CommitAsync(string compose) => _git.CommitAsync("compose", [("compose.yaml", compose)]);
 
     private GantryCommand CreateClient() => new(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}" };

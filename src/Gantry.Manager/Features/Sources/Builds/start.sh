@@ -27,7 +27,7 @@ if [ -f /sys/fs/cgroup/cgroup.controllers ]; then
   done 2>/dev/null
 fi
 
-# dockerd gives a containerd of its own only 15 s to start, which is too little for the CPU share of a build on a busy node.
+# If dockerd starts containerd, it waits only 15 s for it. With the CPU share of a build, that is too short on a busy node.
 printf 'version = 2\ndisabled_plugins = ["io.containerd.grpc.v1.cri"]\n' >/run/containerd.toml
 run_daemon() {
   "$@" >>/run/engine.log 2>&1 || true
@@ -35,7 +35,7 @@ run_daemon() {
 }
 run_daemon containerd --config /run/containerd.toml --root /var/lib/docker/containerd --address /run/containerd/containerd.sock &
 until [ -S /run/containerd/containerd.sock ] || [ -e /run/engine-ended ]; do sleep 0.02; done
-run_daemon dockerd --containerd /run/containerd/containerd.sock --bridge none --iptables=false --ip6tables=false --ip-forward=false --userland-proxy=false &
+[ -e /run/engine-ended ] || run_daemon dockerd --containerd /run/containerd/containerd.sock --bridge none --iptables=false --ip6tables=false --ip-forward=false --userland-proxy=false &
 engine=$!
 
 # The services of the node keep a twentieth of the disk, from 256 MiB to 5 GiB, and a hundredth of its inodes.
@@ -47,6 +47,9 @@ is_disk_full() {
 while true; do
   if is_disk_full; then
     touch /run/disk-full
+  fi
+  # Without containerd, dockerd keeps its socket open and does not answer.
+  if [ -e /run/disk-full ] || [ -e /run/engine-ended ]; then
     killall -q docker-buildx || true
   fi
   sleep 0.2
