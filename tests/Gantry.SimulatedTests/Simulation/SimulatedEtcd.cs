@@ -2,7 +2,9 @@ using System.Globalization;
 using Etcdserverpb;
 using Gantry.Nodes.Replication;
 using Gantry.Nodes.Storage;
+using Google.Protobuf;
 using Grpc.Core;
+using Mvccpb;
 
 namespace Gantry.SimulatedTests.Simulation;
 
@@ -70,6 +72,34 @@ internal sealed class SimulatedEtcd(TimeProvider time)
             };
         }
     }
+
+    /// <summary>Returns all keys of the member in this folder, which need not run.</summary>
+    public IReadOnlyList<KeyValue> ListKeys(ManagerFolder folder)
+    {
+        var everything = new RangeRequest { RangeEnd = ByteString.CopyFrom(byte.MaxValue) };
+        lock (_lock)
+            return FindState(folder)!.Read(everything).Kvs;
+    }
+
+    /// <summary>Makes the managers in these folders the members of a new etcd with these keys. None of them may run.</summary>
+    public void Import(IReadOnlyList<ManagerFolder> folders, IEnumerable<PutRequest> keys)
+    {
+        var members =
+            from folder in folders
+            let membership = folder.ReadMembership()
+            select new Member
+            {
+                ID = ++_lastId,
+                Name = membership.MemberId,
+                PeerURLs = { membership.PeerUrl },
+            };
+        var puts = new TxnRequest { Success = { keys.Select(put => new RequestOp { RequestPut = put }) } };
+        var state = new EtcdState("imported", [.. members]).Apply(puts).Next;
+        foreach (var folder in folders)
+            WriteState(folder, state);
+    }
+
+    private static string GetStatePath(ManagerFolder folder) => folder.GetPath($"{ManagerFolder.EtcdDataName}/state");
 
     private static RpcException CreateRefusal(string reason) =>
         new(new Status(StatusCode.FailedPrecondition, $"etcdserver: {reason}"));
@@ -144,8 +174,7 @@ internal sealed class SimulatedEtcd(TimeProvider time)
     private void Load(RunningMember member)
     {
         var launch = member.Launch;
-        if (File.Exists(member.File))
-            member.State = _saved[int.Parse(File.ReadAllText(member.File), CultureInfo.InvariantCulture)];
+        member.State = FindState(launch.Folder);
         if (!launch.IsIsolated && !(launch.IsFounder && member.State is null))
             return;
         var self = new Member
@@ -216,9 +245,22 @@ internal sealed class SimulatedEtcd(TimeProvider time)
     {
         if (ReferenceEquals(member.State, state))
             return;
-        _saved.Add(member.State = state);
-        Directory.CreateDirectory(Path.GetDirectoryName(member.File)!);
-        File.WriteAllText(member.File, $"{_saved.Count - 1}");
+        member.State = state;
+        WriteState(member.Launch.Folder, state);
+    }
+
+    private EtcdState? FindState(ManagerFolder folder)
+    {
+        var path = GetStatePath(folder);
+        return File.Exists(path) ? _saved[int.Parse(File.ReadAllText(path), CultureInfo.InvariantCulture)] : null;
+    }
+
+    private void WriteState(ManagerFolder folder, EtcdState state)
+    {
+        var path = GetStatePath(folder);
+        _saved.Add(state);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.WriteAllText(path, $"{_saved.Count - 1}");
     }
 
     private RunningMember? FindLeader(RunningMember member) =>
@@ -251,8 +293,6 @@ internal sealed class SimulatedEtcd(TimeProvider time)
         public SimulatedTransport Host => host;
 
         public string Name => launch.Membership.MemberId;
-
-        public string File => launch.Folder.GetPath($"{ManagerFolder.EtcdDataName}/state");
 
         /// <summary>Null until a new member has reached the leader.</summary>
         public EtcdState? State { get; set; }

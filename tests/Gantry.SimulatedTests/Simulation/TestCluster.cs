@@ -27,15 +27,18 @@ internal sealed partial class TestCluster : IAsyncDisposable
     private static readonly string[] Names = ["one", "two", "three", "four", "five", "six", "seven"];
     private static readonly TimeSpan WaitLimit = TimeSpan.FromMinutes(10);
 
-    // In memory, as the files of secrets must be. Commits then do not wait for a disk either.
-    private readonly DirectoryInfo _folder = Directory.CreateDirectory($"/dev/shm/gantry-{Path.GetRandomFileName()}");
+    private readonly DirectoryInfo _folder;
     private readonly IncrementalAssignmentChecker _assignments = new();
     private readonly List<TestNode> _nodes = [];
     private readonly ConcurrentQueue<string> _log = [];
     private readonly ConcurrentQueue<Exception> _crashes = [];
 
-    private TestCluster()
+    /// <summary>Creates a cluster without machines.</summary>
+    /// <param name="folder">Holds their files; null for a random one.</param>
+    public TestCluster(string? folder = null)
     {
+        // In memory, as the files of secrets must be. Commits then do not wait for a disk either.
+        _folder = Directory.CreateDirectory(folder ?? $"/dev/shm/gantry-{Path.GetRandomFileName()}");
         Etcd = new SimulatedEtcd(Time.Clock);
         Client = new CliRun(home: _folder.CreateSubdirectory("client").FullName)
         {
@@ -51,6 +54,9 @@ internal sealed partial class TestCluster : IAsyncDisposable
 
     /// <summary>Each container as it was at its start and at its end, in the order of these events.</summary>
     public ConcurrentQueue<TestContainer> History { get; } = [];
+
+    /// <summary>The seed of the IDs that the first machine creates. Each further machine has the next one.</summary>
+    public int FirstSeed { get; init; }
 
     public VirtualTime Time { get; } = new();
 

@@ -52,7 +52,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     public TestNode(TestCluster cluster, string name, string address, string root)
     {
-        (_cluster, _root, _ids) = (cluster, root, IdGenerator.CreateSeeded(cluster.Nodes.Count));
+        (_cluster, _root, _ids) = (cluster, root, IdGenerator.CreateSeeded(cluster.FirstSeed + cluster.Nodes.Count));
         Directory.CreateDirectory($"{root}/proc/net");
         Directory.CreateDirectory($"{root}/proc/self");
         foreach (var (file, text) in ProcFiles)
