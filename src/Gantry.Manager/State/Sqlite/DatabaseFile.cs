@@ -170,7 +170,7 @@ internal sealed class DatabaseFile : IDisposable
                 $"'{Path}' is the database of another program. Move the file away, or use a different --data-dir."
             );
 
-        var version = database.ReadNumber("PRAGMA user_version");
+        var version = SchemaUpgrader.ReadVersion(database);
         if (version > Schema.Version)
         {
             throw new StoreOpenException(
@@ -178,13 +178,8 @@ internal sealed class DatabaseFile : IDisposable
             );
         }
 
-        if (version < Schema.Version)
-            throw new StoreOpenException(
-                $"'{Path}' was written by an early development build (schema {version}). Run build 41d162c7 on it once, which converts it."
-            );
-
         var tables = database.ReadTexts("SELECT sql FROM sqlite_schema ORDER BY name");
-        if (!tables.SequenceEqual(Schema.Tables))
+        if (!tables.SequenceEqual(SchemaUpgrader.GetTables(version)))
             throw CreateCorruptionError("its tables do not match its schema version");
     }
 }

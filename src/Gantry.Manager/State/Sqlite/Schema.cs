@@ -18,7 +18,7 @@ internal static class Schema
         + "objects INTEGER NOT NULL, checksum INTEGER NOT NULL)";
 
     // Rows of a kind are sorted by place: tasks of one node are written together, so they are stored together.
-    private const string Objects =
+    public const string Objects =
         "CREATE TABLE objects (kind INTEGER NOT NULL, place TEXT NOT NULL, key TEXT NOT NULL, modified INTEGER NOT NULL, "
         + "checksum INTEGER NOT NULL, value TEXT NOT NULL, PRIMARY KEY (kind, place, key)) WITHOUT ROWID";
 

@@ -32,7 +32,8 @@ internal static class StoreLoader
     private static List<StoredObject> ReadObjects(DatabaseFile file, SqliteConnection database, ClusterRevision last)
     {
         var objects = new List<StoredObject>();
-        foreach (var row in database.Query("SELECT kind, place || '/' || key, modified, checksum, value FROM objects"))
+        var name = SchemaUpgrader.GetObjectName(database);
+        foreach (var row in database.Query($"SELECT kind, {name}, modified, checksum, value FROM objects"))
         {
             var (kind, modified, value) = (row.GetInt64(0), row.GetInt64(2), row.GetBytes(4));
             if (

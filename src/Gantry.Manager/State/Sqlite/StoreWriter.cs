@@ -1,4 +1,3 @@
-using System.Text;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
@@ -35,10 +34,7 @@ internal sealed class StoreWriter : IDisposable
         _advance = database.Prepare(
             "UPDATE meta SET epoch = ?1, revision = ?2, objects = ?3, checksum = ?4 WHERE id = 1 AND epoch = ?5 AND revision = ?6"
         );
-        _put = database.Prepare(
-            "INSERT INTO objects (kind, place, key, modified, checksum, value) VALUES (?1, ?2, ?3, ?4, ?5, CAST(?6 AS TEXT)) "
-                + "ON CONFLICT (kind, place, key) DO UPDATE SET modified = excluded.modified, checksum = excluded.checksum, value = excluded.value"
-        );
+        _put = database.Prepare(ObjectRowWriter.Put);
         _remove = database.Prepare("DELETE FROM objects WHERE kind = ?1 AND place = ?2 AND key = ?3");
         _addEvents = database.Prepare(
             $"INSERT INTO events ({EventBatchRowMapper.Columns}) VALUES ({EventBatchRowMapper.Values})"
@@ -57,6 +53,7 @@ internal sealed class StoreWriter : IDisposable
                 database.Execute("PRAGMA wal_autocheckpoint=0");
                 database.Execute("PRAGMA busy_timeout=5000");
                 database.Execute("PRAGMA cache_size=-32768");
+                SchemaUpgrader.Upgrade(database);
 
                 return new StoreWriter(file, database, objects);
             }
@@ -192,17 +189,7 @@ internal sealed class StoreWriter : IDisposable
             _remove.Run(kind, Schema.GetPartition(write.Old), write.Key.Text);
 
         if (write.Bytes is { } value)
-        {
-            var name = Encoding.UTF8.GetBytes($"{place}/{write.Key.Text}");
-            _put.Run(
-                kind,
-                place,
-                write.Key.Text,
-                modifiedAt,
-                RowChecksum.Compute(kind, modifiedAt, name, value),
-                value
-            );
-        }
+            ObjectRowWriter.Write(_put, place, write.Key.Text, new StoredObject(write.Key.Kind, modifiedAt, value));
     }
 
     private void TruncateLog()

@@ -30,6 +30,7 @@ public sealed class StoreFixtureTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
+    [InlineData("v1")]
     [InlineData("v2")]
     public async Task A_store_of_an_earlier_release_reads_as_it_did_then(string version)
     {
@@ -47,6 +48,7 @@ public sealed class StoreFixtureTests : IDisposable
     }
 
     [Theory]
+    [InlineData("v1")]
     [InlineData("v2")]
     public async Task A_store_from_an_earlier_release_is_unmodified_until_the_first_write(string version)
     {
