@@ -7,6 +7,7 @@ using Gantry.Model.Events;
 using Gantry.Model.Ingress;
 using Gantry.Model.Jobs;
 using Gantry.Model.Managers;
+using Gantry.Model.Migrations;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Secrets;
@@ -39,6 +40,7 @@ namespace Gantry.Wire;
 [JsonSerializable(typeof(ManagerPing))]
 [JsonSerializable(typeof(ManagerPingResponse))]
 [JsonSerializable(typeof(RoundRobinCursor))]
+[JsonSerializable(typeof(StoredDataVersion))]
 [JsonSerializable(typeof(Stack))]
 [JsonSerializable(typeof(StackRevision))]
 [JsonSerializable(typeof(StackSpec))]

@@ -11,7 +11,7 @@ internal static class Program
 {
     private static async Task<int> Main(string[] args)
     {
-        if (args is ["--version", ..] && new BinaryPaths(Environment.ProcessPath ?? "").IsOnTrial)
+        if (args is ["--version", ..] && UpgradeWatchdog.IsOnTrial)
         {
             if (UpgradeProtocolCheck.FindProblem(args.ElementAtOrDefault(1)) is { } problem)
             {

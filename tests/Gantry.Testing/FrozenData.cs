@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Etcdserverpb;
+using Gantry.Backup.Archive;
 using Google.Protobuf;
 
 namespace Gantry.Testing;
@@ -8,6 +9,7 @@ namespace Gantry.Testing;
 /// <param name="Build">The commit of that build, which names the folder.</param>
 internal sealed record FrozenData(string Build)
 {
+    private const string EtcdPrefix = "/gantry";
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     public static string Root { get; } = FindRoot();
@@ -53,10 +55,18 @@ internal sealed record FrozenData(string Build)
     /// <summary>Returns the data directory of a node after both have become managers, without the files of etcd.</summary>
     public string GetEtcdManager(string node) => Path.Combine(Folder, "etcd", node);
 
-    public IEnumerable<PutRequest> ReadEtcdKeys() =>
+    public async Task<ClusterArchive> ReadClusterBackupAsync(CancellationToken ct)
+    {
+        await using var file = File.OpenRead(ClusterBackup);
+        return await ClusterArchive.ReadAsync(file, ct);
+    }
+
+    /// <param name="prefix">Replaces the one that the keys were written with.</param>
+    public IEnumerable<PutRequest> ReadEtcdKeys(string prefix = EtcdPrefix) =>
         from line in File.ReadLines(EtcdKeys)
         let fields = line.Split('\t')
-        select new PutRequest { Key = ByteString.CopyFromUtf8(fields[0]), Value = ByteString.FromBase64(fields[1]) };
+        let key = prefix + fields[0][EtcdPrefix.Length..]
+        select new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.FromBase64(fields[1]) };
 
     private static string FindRoot([CallerFilePath] string here = "") =>
         Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "Fixtures", "frozen"));

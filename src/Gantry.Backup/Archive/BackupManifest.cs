@@ -1,3 +1,4 @@
+using Gantry.Model.Migrations;
 using Gantry.Model.Upgrades;
 
 namespace Gantry.Backup.Archive;
@@ -17,6 +18,14 @@ public sealed record BackupManifest(
     bool HasPassphrase
 )
 {
-    /// <summary>Whether the backup is of a later release. Builds between two releases count as the earlier one.</summary>
-    public bool IsNewerThan(string version) => ReleaseVersion.IsNewer(Version, version);
+    /// <summary>The data version of its objects; 0 if they have none.</summary>
+    public int DataVersion { get; init; }
+
+    /// <summary>Says why this build cannot restore it. Builds between two releases count as the earlier one.</summary>
+    /// <param name="version">The version of this build.</param>
+    /// <returns>Null unless a later release has made it, or it has a newer data version.</returns>
+    public string? FindVersionProblem(string version) =>
+        ReleaseVersion.IsNewer(Version, version)
+            ? $"It was made by Gantry {Version}, but this is {version}. Install {Version} or later."
+            : DataFormat.Current.FindVersionProblem("It", DataVersion);
 }

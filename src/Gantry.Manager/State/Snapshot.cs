@@ -4,6 +4,7 @@ using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
+using Gantry.Model.Migrations;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Secrets;
@@ -39,6 +40,9 @@ internal sealed class Snapshot
     public ClusterSettings Settings =>
         Tables.Settings.Find(StoredObjectKey.Settings.Name)
         ?? throw new InvalidOperationException("Cannot read the cluster settings, because the store is not open.");
+
+    /// <summary>The data version of the stored objects. Those in memory always have that of this build.</summary>
+    public int DataVersion => FindByName<StoredDataVersion>(StoredDataVersion.Name)?.Version ?? 0;
 
     public IEnumerable<Stack> Stacks => Tables.Stacks.Values;
 

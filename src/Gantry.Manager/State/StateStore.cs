@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Gantry.Host.Processes;
 using Gantry.Model.Ids;
+using Gantry.Model.Migrations;
 using Gantry.Model.Settings;
 using Microsoft.Extensions.Logging;
 
@@ -60,6 +61,8 @@ internal sealed partial class StateStore : IAsyncDisposable
     /// <summary>The newest durable state. Never blocks.</summary>
     public Snapshot Current => Volatile.Read(ref _current);
 
+    public ConvertedObjects Converted { get; private init; } = ConvertedObjects.None;
+
     /// <summary>Why all changes are refused for now; null if they are not.</summary>
     public string? Outage => _outage;
 
@@ -104,7 +107,10 @@ internal sealed partial class StateStore : IAsyncDisposable
         try
         {
             var stored = await backend.LoadAsync(ct);
-            var store = new StateStore(backend, stored.ToCheckedSnapshot(), time, log);
+            var store = new StateStore(backend, stored.ToSnapshot(out var converted), time, log)
+            {
+                Converted = converted,
+            };
             if (store.Current.GetModifiedRevision(StoredObjectKey.Settings) is null)
                 await store.BeginClusterAsync(ids.CreateClusterId(), ct);
             store.LogOpened(store.Current.Revision, stored.Objects.Count);
@@ -313,6 +319,7 @@ internal sealed partial class StateStore : IAsyncDisposable
     {
         var tx = Begin();
         tx.Put(new ClusterSettings(id, _time.GetUtcNow()));
+        tx.Put(new StoredDataVersion(DataFormat.Current.Version));
         await CommitAsync(tx, ct);
     }
 

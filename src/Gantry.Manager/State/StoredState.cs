@@ -1,54 +1,63 @@
 using System.Text.Json;
 using Gantry.Manager.State.Tables;
-using Gantry.Model.Nodes;
+using Gantry.Model.Migrations;
 
 namespace Gantry.Manager.State;
 
 /// <summary>Everything but the events. For a new store: <see cref="ClusterRevision.First"/> and no objects.</summary>
 internal sealed record StoredState(ClusterRevision Revision, IReadOnlyList<StoredObject> Objects)
 {
-    public static StoredState FromSnapshot(Snapshot state) =>
-        new(
-            state.Revision,
-            [
-                .. from type in ObjectTypeRegistry.All
-                from row in type.GetTable(state.Tables).Rows
-                select new StoredObject(type.Kind, row.ModifiedAt, type.Write(row.Value)),
-            ]
-        );
+    public static StoredState FromSnapshot(Snapshot state) => ConvertedObjects.None.ToStoredState(state);
 
-    /// <exception cref="StoreOpenException">An object is damaged, or of a kind that this version does not know.</exception>
-    public Snapshot ToSnapshot()
+    /// <inheritdoc cref="ToSnapshot(out ConvertedObjects)"/>
+    public Snapshot ToSnapshot() => ToSnapshot(out _);
+
+    /// <summary>Reads the objects, and converts those of an older data version in memory.</summary>
+    /// <exception cref="StoreOpenException">An object is damaged, or a newer build has written the store.</exception>
+    public Snapshot ToSnapshot(out ConvertedObjects converted)
     {
+        var version = ReadDataVersion();
+        if (DataFormat.Current.FindVersionProblem("The store", version) is { } problem)
+            throw new StoreOpenException(problem);
+
         var tables = StateTables.Empty;
+        var originals = new Dictionary<StoredObjectKey, StoredObject>();
         foreach (var row in Objects)
         {
-            try
-            {
-                var entity = ObjectTypeRegistry.GetDescriptor(row.Kind).Read(row.Bytes);
-                if (entity is Node node)
-                    entity = PreviousNodeProblems.AddTo(node, row.Bytes);
-                tables = tables.With(StoredObjectKey.FromObject(entity), entity, row.ModifiedAt);
-            }
-            catch (JsonException ex)
-            {
-                throw new StoreOpenException(
-                    $"Cannot read an object of kind {row.Kind} from the database (revision {row.ModifiedAt}): {ex.Message} Restore the database from a backup.",
-                    ex
-                );
-            }
+            var entity = Read(row, version, out var isConverted);
+            var key = StoredObjectKey.FromObject(entity);
+            tables = tables.With(key, entity, row.ModifiedAt);
+            if (isConverted)
+                originals[key] = row;
         }
 
+        converted = new ConvertedObjects(originals);
         return new Snapshot(Revision, tables);
     }
 
-    /// <summary>Like <see cref="ToSnapshot"/>, for a state that a manager will act on.</summary>
-    /// <exception cref="StoreOpenException">An object is damaged, too new or too old.</exception>
-    public Snapshot ToCheckedSnapshot()
+    private static object Read(StoredObject row, int version, out bool isConverted)
     {
-        var state = ToSnapshot();
-        OutdatedStoreCheck.ThrowIfOutdated(this, state);
-        return state;
+        try
+        {
+            var converted = DataFormat.Current.ConvertObject((int)row.Kind, row.Bytes, version);
+            isConverted = converted is not null;
+            return ObjectTypeRegistry.GetDescriptor(row.Kind).Read(converted ?? row.Bytes);
+        }
+        catch (JsonException ex)
+        {
+            throw new StoreOpenException(
+                $"Cannot read an object of kind {row.Kind} from the database (revision {row.ModifiedAt}): {ex.Message} Restore the database from a backup.",
+                ex
+            );
+        }
+    }
+
+    private int ReadDataVersion()
+    {
+        var kind = ObjectTypeRegistry.GetDescriptor<StoredDataVersion>().Kind;
+        if (Objects.FirstOrDefault(row => row.Kind == kind) is not { } stored)
+            return 0;
+        return ((StoredDataVersion)Read(stored, DataFormat.Current.Version, out _)).Version;
     }
 }
 

@@ -100,6 +100,14 @@ internal sealed class Transaction
         Write(key, current, task);
     }
 
+    /// <summary>Writes an object although it has not changed, so that the backend gets it in the current form.</summary>
+    public void Rewrite(StoredObjectKey key)
+    {
+        ThrowIfSealed();
+        var current = _tables.Read(key);
+        AddWrite(key, current, current.Value);
+    }
+
     /// <summary>Idempotent: removing a missing object does nothing.</summary>
     public void Remove(StoredObjectKey key) => Write(key, null);
 
@@ -197,9 +205,12 @@ internal sealed class Transaction
     private void Write(in StoredObjectKey key, VersionedValue<object> current, object? value)
     {
         ThrowIfSealed();
-        if (Equals(current.Value, value))
-            return;
+        if (!Equals(current.Value, value))
+            AddWrite(key, current, value);
+    }
 
+    private void AddWrite(in StoredObjectKey key, VersionedValue<object> current, object? value)
+    {
         var bytes =
             value is null || _limits.Bytes is null ? null : ObjectTypeRegistry.GetDescriptor(key.Kind).Write(value);
         var earlier = _writes.Find(key, out var slot);

@@ -12,6 +12,12 @@ public sealed record ManagerPing(string MemberId, string Version, EtcdMemberStat
     /// <summary>Where the sender's etcd member is now. Null from an older version.</summary>
     public string? PeerUrl { get; init; }
 
+    /// <summary>The newest data version that the sender reads; 0 if it checks none.</summary>
+    public int DataVersion { get; init; }
+
+    /// <summary>Whether the sender only tries its binary, and may still return to the previous one.</summary>
+    public bool IsOnTrial { get; init; }
+
     /// <summary>How full the disk of the manager's data directory is, from 0 to 1. Null if that is unknown.</summary>
     public double? DiskShare { get; init; }
 

@@ -44,19 +44,11 @@ public sealed record Credential(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPollOnly { get; init; }
 
-    [JsonIgnore]
-    public CredentialPurpose Purpose =>
-        StoredPurpose == CredentialPurpose.Unrecognized ? GetPurposeOfPreviousBuild() : StoredPurpose;
+    [JsonPropertyName("storedPurpose")]
+    public CredentialPurpose Purpose { get; init; }
 
-    /// <summary>Unrecognized if build a920529f stored it.</summary>
-    public CredentialPurpose StoredPurpose { get; init; }
-
-    /// <summary>Null if build a920529f stored it. It then belongs to the account as that build left it.</summary>
+    /// <summary>Null if an earlier version has stored it. It then belongs to the account as that version left it.</summary>
     public CredentialParent? Parent { get; init; }
-
-    /// <summary>What build a920529f reads and writes instead of <see cref="Purpose"/>. It may lead again during an upgrade.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool IsFromLogin { get; init; }
 
     /// <summary>Accurate to a few minutes. Null: never used.</summary>
     public DateTimeOffset? LastUsedAt { get; init; }
@@ -87,11 +79,4 @@ public sealed record Credential(
         {
             Secret = ciphertext,
         };
-
-    private CredentialPurpose GetPurposeOfPreviousBuild()
-    {
-        if (Kind == CredentialKind.Session)
-            return CredentialPurpose.BrowserLogin;
-        return IsFromLogin ? CredentialPurpose.CliLogin : ChoosePurpose(ExpiresAt - CreatedAt);
-    }
 }

@@ -71,7 +71,7 @@ internal sealed partial class ManagerHost(NodeContext node) : IAsyncDisposable
             node.Settings.SocketPath,
             node.Settings.ApiListen
         );
-        await node.Platform.Process.NotifyReadyAsync();
+        await node.CompleteStartAsync();
     }
 
     /// <summary>Issues the certificate of this manager's own node. A manager has the CA, so it needs no leader for that.</summary>

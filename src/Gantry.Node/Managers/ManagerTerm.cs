@@ -8,6 +8,7 @@ using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.SingleSignOn;
 using Gantry.Manager.Features.Sources;
 using Gantry.Manager.Features.Telemetry;
+using Gantry.Manager.Features.Upgrades;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Hosting;
 using Gantry.Manager.Leadership;
@@ -101,6 +102,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
                         {
                             Address = node.Settings.ManagerAddress,
                             PeerUrl = node.Settings.PeerUrl,
+                            IsOnTrial = node.Platform.Process.IsOnTrial,
                             FindEtcdBinary = node.FindEtcd,
                             GetDiskShare = node.GetDiskShare,
                             FindStoreProblem = () =>
@@ -143,6 +145,8 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
     /// <summary>Starts the loops, and takes over the requests.</summary>
     public async Task StartAsync(CancellationToken ct)
     {
+        // First, because the loops write converted objects.
+        await GetService<MigrationBackup>().SaveIfNeededAsync(ct);
         if (Cipher.IsLocked)
             LogLocked();
         else

@@ -33,6 +33,15 @@ internal sealed record NodeContext(ServerSettings Settings, NodePlatform Platfor
             Engine = Settings.HasWorker ? Platform.Engine : null,
         };
 
+    /// <summary>Call it when the node has begun to serve, and again after a change of its role.</summary>
+    public Task CompleteStartAsync()
+    {
+        // Not earlier, because a start that is refused must leave the data directory as it is.
+        if (!Platform.Process.IsOnTrial)
+            DataDirectoryMigrator.Create(DataDirectory, Logs).SaveVersion();
+        return Platform.Process.NotifyReadyAsync();
+    }
+
     /// <summary>Returns how full the disk of the data directory is, from 0 to 1; null if that is unknown.</summary>
     public double? GetDiskShare() => HostDiskUsageReader.GetUsedShare(DataDirectory);
 

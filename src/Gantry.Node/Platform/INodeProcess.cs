@@ -12,6 +12,9 @@ internal interface INodeProcess
     /// <summary>The version of Gantry, such as <c>0.1.0</c>.</summary>
     string Version { get; }
 
+    /// <summary>Whether an upgrade only tries this binary, and may still return to the previous one.</summary>
+    bool IsOnTrial { get; }
+
     /// <summary>Called when the node has begun to serve, and again after a change of its role.</summary>
     Task NotifyReadyAsync();
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Gantry.Manager.Crypto;
 using Gantry.Model.Managers;
+using Gantry.Model.Migrations;
 using Gantry.Model.Threading;
 using Gantry.Wire;
 using Gantry.Worker.Session.Https;
@@ -34,6 +35,9 @@ internal sealed class LeaderTracker(
 
     /// <summary>The version of Gantry, which each ping tells the leader.</summary>
     public required string Version { get; init; }
+
+    /// <inheritdoc cref="ManagerPing.IsOnTrial"/>
+    public bool IsOnTrial { get; init; }
 
     /// <inheritdoc cref="ManagerPing.PeerUrl"/>
     public string? PeerUrl { get; init; }
@@ -164,6 +168,8 @@ internal sealed class LeaderTracker(
             Address = ownAddress,
             PeerUrl = PeerUrl,
             Options = Options,
+            DataVersion = DataFormat.Current.Version,
+            IsOnTrial = IsOnTrial,
             DiskShare = GetDiskShare(),
         };
         try

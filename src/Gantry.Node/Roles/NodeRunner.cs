@@ -49,6 +49,7 @@ internal sealed class NodeRunner(NodeRole command, ServerSettings settings, Node
                 "Start it without --no-worker, and run 'gantry node drain'."
             );
 
+        DataDirectoryMigrator.Create(settings.DataDirectory, platform.Logs).ConvertFiles();
         Directory.CreateDirectory(settings.DataDirectory, OwnerOnly);
         FolderBackupStorage.FromDataDirectory(settings.DataDirectory).RemovePartialFiles();
 

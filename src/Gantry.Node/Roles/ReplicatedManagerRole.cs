@@ -50,6 +50,7 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
             )
             {
                 Version = node.Version,
+                IsOnTrial = node.Platform.Process.IsOnTrial,
                 PeerUrl = node.Settings.PeerUrl,
                 Options = SharedOptions.Describe(node.Settings),
                 GetDiskShare = node.GetDiskShare,

@@ -83,7 +83,7 @@ internal sealed partial class WorkerRole(NodeContext node, NodeRole joinAs)
             node.RoleFile.Write(NodeRole.Worker);
         var client = await node.Worker.ConnectOverHttpsAsync(credentials, ct);
         LogReady(credentials.Name, credentials.Id, string.Join(", ", credentials.Managers));
-        await node.Platform.Process.NotifyReadyAsync();
+        await node.CompleteStartAsync();
         return client;
     }
 

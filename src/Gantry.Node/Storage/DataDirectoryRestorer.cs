@@ -73,7 +73,10 @@ internal sealed partial class DataDirectoryRestorer(
         var files = (await storage.ListAsync("", ct)).Select(backup => storage.GetLocation(backup.Path));
         foreach (var file in files.OrderByDescending(BackupSeries.ParseTime))
         {
-            if (await ClusterArchive.FindManifestAsync(file, ct) is { } manifest && !manifest.IsNewerThan(version))
+            if (
+                await ClusterArchive.FindManifestAsync(file, ct) is { } manifest
+                && manifest.FindVersionProblem(version) is null
+            )
                 return $"The newest intact backup on this machine is from {manifest.CreatedAt:u}. To restore it, start the server with --restore {file}";
         }
 
@@ -163,10 +166,8 @@ internal sealed partial class DataDirectoryRestorer(
     private void ThrowIfUnsuitable(RestoreSource source, Snapshot? existing, NodeCredentials? worker)
     {
         var manifest = source.Archive.Manifest;
-        if (manifest.IsNewerThan(version))
-            throw new BackupException(
-                $"It was made by Gantry {manifest.Version}, but this is {version}. Install {manifest.Version} or later."
-            );
+        if (manifest.FindVersionProblem(version) is { } problem)
+            throw new BackupException(problem);
 
         if (FindOwner(manifest, existing, worker) is not { } owner)
             return;

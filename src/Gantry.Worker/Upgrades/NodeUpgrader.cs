@@ -99,7 +99,7 @@ internal sealed class NodeUpgrader(
                 $"{paths.Trial} is missing or has another checksum. Upload the binary again."
             );
         File.SetUnixFileMode(paths.Trial, File.GetUnixFileMode(paths.Installed));
-        var run = await SystemTool.TryRunAsync(paths.Trial, ["--version", $"{WorkerProtocolVersion.Newest}"], "", ct);
+        var run = await SystemTool.TryRunAsync(paths.Trial, ["--version", UpgradeProtocolCheck.Argument], "", ct);
         if (run is { IsOk: true } && run.Output.Trim().Split(' ') is ["gantry", var version])
             return version;
         File.Delete(paths.Trial);

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Gantry.Model.Migrations;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 
@@ -34,13 +35,10 @@ internal sealed record DeliveryRecord(string? Tree = null)
     /// <returns>An empty record if the text is missing or damaged.</returns>
     public static DeliveryRecord Parse(string? text)
     {
-        // Builds before a920529f wrote the digest, and two values that no longer apply. That stays in a volume until its next
-        // delivery, and in its backups for good.
-        if (text is [not '{', ..] && text.Split(' ') is [var tree, _, _])
-            return new(tree) { Handled = FormatKey(tree, delivery: null) };
+        var json = UnversionedDataMigration.ConvertDeliveryRecord(text ?? "{}");
         try
         {
-            return JsonSerializer.Deserialize(text ?? "{}", DeliveryRecordJsonContext.Default.DeliveryRecord) ?? new();
+            return JsonSerializer.Deserialize(json, DeliveryRecordJsonContext.Default.DeliveryRecord) ?? new();
         }
         catch (JsonException)
         {

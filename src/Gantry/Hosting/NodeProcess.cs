@@ -43,6 +43,8 @@ internal sealed partial class NodeProcess(ServerSettings settings, CliEnvironmen
 
     public string Version => ProductVersion.Text;
 
+    public bool IsOnTrial => UpgradeWatchdog.IsOnTrial;
+
     /// <returns>The exit code, after a signal has stopped the node.</returns>
     /// <exception cref="CliException">The node cannot start or continue.</exception>
     public async Task<int> RunAsync(NodeRole role, CancellationToken ct)

@@ -23,6 +23,9 @@ internal static partial class UpgradeWatchdog
 
     private static readonly BinaryPaths Paths = new(Environment.ProcessPath ?? "");
 
+    /// <inheritdoc cref="BinaryPaths.IsOnTrial"/>
+    public static bool IsOnTrial => Paths.IsOnTrial;
+
     /// <summary>Connects the worker of this process to its current or future watchdog.</summary>
     public static NodeUpgrader CreateUpgrader(Func<CancellationToken, Task<bool>> isHealthy, TimeProvider time)
     {

@@ -55,8 +55,13 @@ internal static class ExampleCluster
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     /// <summary>Lets the machines pull the images of the stack <c>shop</c>.</summary>
-    public static void AddImages(TestCluster cluster) =>
+    public static void AddImages(TestCluster cluster)
+    {
         cluster.AddImage("app", _ => VersionedApp.Healthy);
+
+        // An engine knows the digest of a simulated image only once it was told the name.
+        cluster.AddImage("sim:runs", _ => new SimulatedImage());
+    }
 
     /// <param name="cluster">Has no machines yet.</param>
     public static async Task FillAsync(TestCluster cluster)
@@ -119,7 +124,9 @@ internal static class ExampleCluster
         cluster.WriteFile("cert.pem", certificate.Chain);
         cluster.WriteFile("key.pem", certificate.Key);
         cluster.WriteFile("dns.env", "RFC2136_NAMESERVER=192.0.2.53");
-        await cluster.RunAsync("cluster update --name example --strategy roundrobin --secrets-on-disk --type-add db=2,8g");
+        await cluster.RunAsync(
+            "cluster update --name example --strategy roundrobin --secrets-on-disk --type-add db=2,8g"
+        );
         await cluster.RunAsync("certificate create own --cert cert.pem --key key.pem");
         await cluster.RunAsync("certificate dns add example.test --provider rfc2136 --env-file dns.env");
         await cluster.RunAsync("registry login registry.example.test -u ana --password-stdin");

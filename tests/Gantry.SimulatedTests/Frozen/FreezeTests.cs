@@ -94,7 +94,9 @@ public sealed class FreezeTests
             tx.Put(replicated.FindMember(self.Id)!);
             tx.Put(replicated.FindSharedKeys()!);
             var state = await store.CommitAsync(tx, Ct);
-            Assert.Empty(ObjectTypeRegistry.All.Where(kind => !kind.GetTable(state.Tables).Rows.Any()).Select(kind => kind.Name));
+            Assert.Empty(
+                ObjectTypeRegistry.All.Where(kind => !kind.GetTable(state.Tables).Rows.Any()).Select(kind => kind.Name)
+            );
         }
 
         File.Delete($"{path}.lock");

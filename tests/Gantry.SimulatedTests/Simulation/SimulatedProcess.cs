@@ -22,6 +22,8 @@ internal sealed class SimulatedProcess(
 
     public string Version => ProductVersion.Text;
 
+    public bool IsOnTrial => new BinaryPaths(binary).IsOnTrial;
+
     public bool IsReady { get; private set; }
 
     /// <summary>Completes when the process has ended, with its error if it has failed.</summary>

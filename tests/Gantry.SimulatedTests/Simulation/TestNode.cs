@@ -15,6 +15,7 @@ using Gantry.Testing.Engine;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Provisioning;
 using Gantry.Worker.Tasks;
+using Gantry.Worker.Upgrades;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.SimulatedTests.Simulation;
@@ -86,6 +87,9 @@ internal sealed class TestNode : IAsyncDisposable
     /// <summary>Whether it runs <c>gantry server --join</c> instead of <c>gantry worker</c>.</summary>
     public bool JoinsAsManager { get; set; }
 
+    /// <summary>Whether its next process runs from the file that an upgrade tries.</summary>
+    public bool IsOnTrial { get; set; }
+
     public string Name => Settings.Name;
 
     public string Address => Settings.Advertise;
@@ -119,7 +123,9 @@ internal sealed class TestNode : IAsyncDisposable
         await WaitForExitAsync();
         RestoreDataDirectory();
         var transport = _cluster.Network.Transports[Address] = new SimulatedTransport(_cluster.Network, Address, Clock);
-        var process = _process = new SimulatedProcess(transport, $"{_root}/gantry", Clock, (level, message, ex) =>
+        var paths = new BinaryPaths($"{_root}/gantry");
+        var binary = IsOnTrial ? paths.Trial : paths.Installed;
+        var process = _process = new SimulatedProcess(transport, binary, Clock, (level, message, ex) =>
         {
             Log.Enqueue(message);
             _cluster.Log(Name, level, message, ex);

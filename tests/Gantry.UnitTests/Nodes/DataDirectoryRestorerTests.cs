@@ -6,6 +6,7 @@ using Gantry.Cli.Client;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Sqlite;
+using Gantry.Model.Migrations;
 using Gantry.Nodes;
 using Gantry.Nodes.Storage;
 using Gantry.UnitTests.Manager.Transport;
@@ -83,6 +84,7 @@ public sealed class DataDirectoryRestorerTests : IAsyncLifetime
         await AssertRefusedAsync("Wrong recovery key", CreateArchive(), RecoveryKey.Create());
         await AssertRefusedAsync("--recovery-key-file", CreateArchive(), key: null);
         await AssertRefusedAsync("999.0.0", CreateArchive(version: "999.0.0"), _key);
+        await AssertRefusedAsync("data version", CreateArchive(dataVersion: DataFormat.Current.Version + 1), _key);
         await AssertRefusedAsync("belongs to cluster", CreateArchive(cluster: "other"), _key);
         await using (await OpenAsync())
             await AssertRefusedAsync("in use", CreateArchive(), _key);
@@ -102,7 +104,7 @@ public sealed class DataDirectoryRestorerTests : IAsyncLifetime
                 .ToDictionary(file => file, file => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file))));
     }
 
-    private ClusterArchive CreateArchive(string version = "0.0.0", string? cluster = null) =>
+    private ClusterArchive CreateArchive(string version = "0.0.0", string? cluster = null, int dataVersion = 0) =>
         ClusterArchive.Create(
             new BackupManifest(
                 cluster ?? $"{_state.Settings.ClusterId}",
@@ -112,9 +114,12 @@ public sealed class DataDirectoryRestorerTests : IAsyncLifetime
                 DateTimeOffset.UnixEpoch,
                 _key.Id,
                 HasPassphrase: false
-            ),
+            )
+            {
+                DataVersion = dataVersion,
+            },
             BackupContentMapper.ToContent(
-                _state,
+                StoredState.FromSnapshot(_state),
                 [],
                 new Dictionary<string, byte[]> { ["ca.key"] = RandomNumberGenerator.GetBytes(8) }
             ),

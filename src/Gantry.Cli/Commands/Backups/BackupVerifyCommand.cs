@@ -94,7 +94,7 @@ internal static class BackupVerifyCommand
         );
         if (manifest.HasPassphrase)
             printer.WriteLine("Its secrets also need their passphrase.");
-        if (manifest.IsNewerThan(ProductVersion.Text))
+        if (manifest.FindVersionProblem(ProductVersion.Text) is not null)
             printer.WriteWarning($"This is Gantry {ProductVersion.Text}, which is too old to restore it.");
     }
 }

@@ -7,26 +7,22 @@ namespace Gantry.Manager.Features.Backups;
 internal static class BackupContentMapper
 {
     public static BackupContent ToContent(
-        Snapshot state,
+        StoredState state,
         IEnumerable<EventBatchRow> events,
         IReadOnlyDictionary<string, byte[]> keyFiles
     ) =>
         new(
-            [
-                .. StoredState
-                    .FromSnapshot(state)
-                    .Objects.Select(o => new ArchivedObject((int)o.Kind, o.ModifiedAt, o.Bytes)),
-            ],
+            [.. state.Objects.Select(o => new ArchivedObject((int)o.Kind, o.ModifiedAt, o.Bytes))],
             [.. events.Select(row => new ArchivedEvents(row.Revision, row.At, row.Count, row.Value))],
             keyFiles
         );
 
-    /// <inheritdoc cref="StoredState.ToCheckedSnapshot"/>
+    /// <inheritdoc cref="StoredState.ToSnapshot()"/>
     public static Snapshot ToSnapshot(BackupContent content, ClusterRevision revision) =>
         new StoredState(
             revision,
             [.. content.Objects.Select(o => new StoredObject((StoredObjectKind)o.Kind, o.ModifiedAt, o.Value))]
-        ).ToCheckedSnapshot();
+        ).ToSnapshot();
 
     public static IEnumerable<EventBatchRow> ToEventRows(BackupContent content) =>
         content.Events.Select(events => new EventBatchRow(events.Revision, events.At, events.Count, events.Value));

@@ -43,8 +43,11 @@ internal sealed class ClusterArchiveBuilder(
                 IsStoreOutdated && events is [.., var last] ? last.At : time.GetUtcNow(),
                 key.Id,
                 hasPassphrase
-            );
-            var content = BackupContentMapper.ToContent(state, events, keyFiles) with
+            )
+            {
+                DataVersion = state.DataVersion,
+            };
+            var content = BackupContentMapper.ToContent(store.Converted.ToStoredState(state), events, keyFiles) with
             {
                 Blobs = await ReadProjectFilesAsync(state, ct),
             };

@@ -13,6 +13,9 @@ internal sealed record LocalManager
     /// <inheritdoc cref="ManagerPing.PeerUrl"/>
     public string? PeerUrl { get; init; }
 
+    /// <inheritdoc cref="ManagerPing.IsOnTrial"/>
+    public bool IsOnTrial { get; init; }
+
     /// <summary>The term that it leads; 0 for a single manager.</summary>
     public long Term { get; init; }
 

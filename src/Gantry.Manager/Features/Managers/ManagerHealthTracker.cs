@@ -4,6 +4,7 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
+using Gantry.Model.Migrations;
 using Gantry.Model.Nodes;
 
 namespace Gantry.Manager.Features.Managers;
@@ -61,6 +62,8 @@ internal sealed class ManagerHealthTracker(
             {
                 Address = local.Address,
                 PeerUrl = local.PeerUrl,
+                DataVersion = DataFormat.Current.Version,
+                IsOnTrial = local.IsOnTrial,
             };
         return _pings.TryGetValue(node, out var last) && time.GetElapsedTime(last.At) < MaxSilence ? last.Ping : null;
     }
@@ -181,7 +184,12 @@ internal sealed class ManagerHealthTracker(
     private string? FindProblem(ManagerMember? member, ManagerPing? ping) =>
         member is not null && FindMoved(member) is { } moved
             ? $"It has moved to {moved.PeerUrl}, but the other managers still look for it at {member.PeerUrl}."
-            : member?.Problem ?? ping?.Etcd.Problem;
+            : member?.Problem ?? ping?.Etcd.Problem ?? FindBinaryProblem(ping);
+
+    private string? FindBinaryProblem(ManagerPing? ping) =>
+        ping?.DataVersion < store.Current.DataVersion
+            ? "Its Gantry is too old to read the store, so it cannot lead. Upgrade it."
+            : null;
 
     private ManagerItem ToItem(Node node, ManagerMember? member)
     {

@@ -4,6 +4,7 @@ namespace Gantry.Manager.Features.Upgrades;
 internal static class UpgradeEventType
 {
     public const string Completed = "upgrade.completed";
+    public const string DataMigrated = "upgrade.data_migrated";
     public const string Failed = "upgrade.failed";
     public const string NodeUpgraded = "upgrade.node_upgraded";
     public const string Started = "upgrade.started";

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Manager.Features.Upgrades;
 
-/// <summary>Registers the routes and the loop of this folder.</summary>
+/// <summary>Registers the routes and the loops of this folder.</summary>
 internal static class UpgradesFeature
 {
     public static IServiceCollection AddUpgrades(this IServiceCollection services) =>
@@ -13,5 +13,7 @@ internal static class UpgradesFeature
             .AddSingleton<NodeUpgradeClient>()
             .AddSingleton<INodeOperationHandler, UpgradeNodeHandler>()
             .AddSingleton<LeaderLoop, UpgradeLoop>()
+            .AddSingleton<MigrationBackup>()
+            .AddSingleton<LeaderLoop, DataMigrationLoop>()
             .AddSingleton<IApiRoutes, UpgradeRoutes>();
 }

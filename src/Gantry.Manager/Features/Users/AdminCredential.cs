@@ -26,6 +26,9 @@ internal static class AdminCredential
                     state.Settings.CreatedAt,
                     Never
                 )
+                {
+                    Purpose = CredentialPurpose.Automation,
+                }
             );
 
     /// <summary>Finds a stored credential, or the admin token.</summary>

@@ -271,8 +271,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
         {
             Roles = request.Roles ?? [],
             IsPollOnly = request.IsPollOnly,
-            StoredPurpose = purpose,
-            IsFromLogin = isLogin,
+            Purpose = purpose,
             Labels = request.Labels ?? ReadOnlyDictionary<string, string>.Empty,
             SecretHash = encoded.ComputeSecretHash(),
             Secret = kind == CredentialKind.AccessKey ? cipher.Seal(Encoding.ASCII.GetBytes(encoded.Secret)) : [],

@@ -9,6 +9,7 @@ using Gantry.Model.Images;
 using Gantry.Model.Importing;
 using Gantry.Model.Jobs;
 using Gantry.Model.Managers;
+using Gantry.Model.Migrations;
 using Gantry.Model.Networks;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
@@ -229,6 +230,7 @@ internal static class ObjectTypeRegistry
         DescribeNamed<StackEnvironment>(44, "stack environment", ApiJsonContext.Default, environment =>
             environment.Stack
         ),
+        DescribeNamed<StoredDataVersion>(45, "data version", ModelJsonContext.Default, _ => StoredDataVersion.Name),
     ];
 
     private static readonly ObjectTypeDescriptor?[] ByKind =

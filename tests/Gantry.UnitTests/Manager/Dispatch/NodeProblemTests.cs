@@ -4,6 +4,7 @@ using Gantry.Manager.Dispatch;
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
 using Gantry.Model.Conditions;
+using Gantry.Model.Migrations;
 using Gantry.Model.Nodes;
 using Gantry.Wire;
 
@@ -63,7 +64,9 @@ public sealed class NodeProblemTests : IAsyncLifetime
     )
     {
         await ReportAsync(Fine);
-        var stored = StoredState.FromSnapshot(_rig.Store.Current);
+        var unversioned = _rig.Store.Begin();
+        unversioned.Remove(new StoredDataVersion(1));
+        var stored = StoredState.FromSnapshot(unversioned.State);
         var rows = stored.Objects.Select(row =>
             row.Kind == StoredObjectKind.Node ? row with { Bytes = AddMember(row.Bytes, member, value) } : row
         );

@@ -190,14 +190,16 @@ public sealed class CredentialRulesTests : IAsyncLifetime
         _held[name] = (await _credentials.CreateAsync("ann", request, laptop, Ct)).Item2;
     }
 
-    /// <summary>Adds a credential with the same secret, and without the members that build a920529f does not know.</summary>
+    /// <summary>Adds a credential with the same secret, in the form that builds without a purpose have stored.</summary>
     private async Task CopyAsPreviousBuildAsync(string name)
     {
         var json = JsonNode.Parse(JsonWithoutDefaults.Write(_store.Current.Find(_held[name].Id)))!.AsObject();
         Assert.True(json.Remove("storedPurpose") && json.Remove("parent"));
         var id = IdGenerator.CreateSeeded(100 + _held.Count).CreateCredentialId();
         json["id"] = $"{id}";
-        var copy = JsonWithoutDefaults.Read<Credential>(Encoding.UTF8.GetBytes(json.ToJsonString()));
+        json["isFromLogin"] = name is "browser" or "laptop";
+        var stored = new StoredObject(StoredObjectKind.Credential, 1, Encoding.UTF8.GetBytes(json.ToJsonString()));
+        var copy = new StoredState(ClusterRevision.First, [stored]).ToSnapshot().Credentials.Single();
         await _store.UpdateAsync(tx => tx.Put(copy), Ct);
         _held[$"old {name}"] = _held[name] with { Id = id };
     }

@@ -173,7 +173,7 @@ public sealed class UserOperationsTests : IAsyncLifetime
             Now.AddDays(1)
         )
         {
-            StoredPurpose = CredentialPurpose.CliLogin,
+            Purpose = CredentialPurpose.CliLogin,
         };
         await PutAsync(login);
         _time.Advance(TimeSpan.FromHours(1));

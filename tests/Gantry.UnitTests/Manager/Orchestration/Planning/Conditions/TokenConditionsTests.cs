@@ -30,7 +30,7 @@ public sealed class TokenConditionsTests
         var token = sample.Put(
             new Credential(default, CredentialKind.Token, "ann", "ci", start, start.AddDays(90))
             {
-                StoredPurpose = purpose,
+                Purpose = purpose,
                 LastUsedAt = isUsed ? start : null,
             }
         );
@@ -46,7 +46,11 @@ public sealed class TokenConditionsTests
     {
         var (sample, start) = (new SampleState(), SampleObjects.Time);
         var token = sample.Put(
-            new Credential(default, CredentialKind.Token, "ann", "ci", start, start.AddDays(90)) { LastUsedAt = start }
+            new Credential(default, CredentialKind.Token, "ann", "ci", start, start.AddDays(90))
+            {
+                Purpose = CredentialPurpose.Automation,
+                LastUsedAt = start,
+            }
         );
         sample.Put(
             token with
