@@ -4,15 +4,17 @@ using Gantry.Testing;
 
 namespace Gantry.SystemTests.LongRuns;
 
-/// <summary>A cluster of build a920529f runs <c>samples/shop</c>, and is upgraded to this one.</summary>
+/// <summary>A cluster of build 89e05f815 runs <c>samples/shop</c>, and is upgraded to this one.</summary>
 [Trait(Tier.Name, Tier.Release)]
 public sealed class ShopUpgradeTests
 {
+    private const string PreviousBuild = "89e05f815";
+
     [Fact]
     public async Task An_upgrade_under_orders_restarts_no_container_and_loses_no_order_or_backup()
     {
         var ct = TestContext.Current.CancellationToken;
-        var previous = GantryBinary.GetBaseline("a920529f");
+        var previous = GantryBinary.GetBaseline(PreviousBuild);
         await using var cluster = await GantryBinary.UseAsync(previous, () =>
             LabCluster.StartAsync(workers: 2, ct, hasOwnBinaries: true)
         );
@@ -38,6 +40,11 @@ public sealed class ShopUpgradeTests
             failures == shop.FailedOrders,
             await cluster.FormatDiagnosticsAsync($"orders have failed: {shop.LastFailures}")
         );
+        Assert.Contains(
+            "Migrated the store",
+            await shop.RunAsync(ct, "events", "--limit", "1000"),
+            StringComparison.Ordinal
+        );
         Assert.Contains(backup, await shop.RunAsync(ct, "backup", "ls"), StringComparison.Ordinal);
 
         (await shop.DeployAsync("2", ct)).ExpectSuccess();
@@ -51,7 +58,7 @@ public sealed class ShopUpgradeTests
     public async Task An_upgrade_restarts_and_moves_no_sidecar_and_no_user_of_a_shared_tmpfs()
     {
         var ct = TestContext.Current.CancellationToken;
-        var previous = GantryBinary.GetBaseline("a920529f");
+        var previous = GantryBinary.GetBaseline(PreviousBuild);
         await using var cluster = await GantryBinary.UseAsync(previous, () =>
             LabCluster.StartAsync(workers: 2, ct, hasOwnBinaries: true)
         );
@@ -68,7 +75,6 @@ public sealed class ShopUpgradeTests
         Assert.Empty(ListContainers(cluster).Intersect(containers));
     }
 
-    // The earlier build let the first service in the file lead, and this one the first by name.
     private static string FormatGroups(int version) =>
         $$"""
             x-service: &service
