@@ -10,13 +10,15 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gantry.SimulatedTests.Frozen;
 
 /// <summary>Writes the frozen data of this build. See <c>tests/Fixtures/frozen/README.md</c>.</summary>
+[Trait(Tier.Name, Tier.Release)]
 public sealed class FreezeTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Fact(Explicit = true)]
+    [Fact]
     public async Task The_data_of_this_build_is_frozen()
     {
+        Assert.SkipUnless(Environment.GetEnvironmentVariable("UPDATE") == "1", "It writes a fixture: set UPDATE=1.");
         var frozen = new FrozenData("new");
         Assert.False(Directory.Exists(frozen.Folder), $"Rename {frozen.Folder}, or remove it.");
 
