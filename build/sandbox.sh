@@ -8,8 +8,8 @@
 #   system   all tools and images
 #   bench    like system, on the real disk
 #
-# All engines are those of Debian 13 (26.1). GANTRY_TEST_ENGINE=bookworm selects that of Debian 12 (20.10), and
-# GANTRY_TEST_ENGINE=sid that of Debian unstable, with containerd's image store, as a new installation of Docker has it.
+# All engines are those of Debian unstable, with containerd's image store, as a new installation of Docker has it.
+# GANTRY_TEST_ENGINE=trixie selects that of Debian 13 (26.1), and bookworm that of Debian 12 (20.10), with the classic store.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 cache="${GANTRY_DEV_CACHE:-/var/cache/gantry-dev}"
@@ -51,7 +51,7 @@ cover() {
 }
 
 mount_tools() {
-  local tools=("$cache/debian/core") programs=() engine="$cache/debian/engine-${GANTRY_TEST_ENGINE:-trixie}"
+  local tools=("$cache/debian/core") programs=() engine="$cache/debian/engine-${GANTRY_TEST_ENGINE:-sid}"
   if [ -d "$engine/usr" ]; then
     tools=("$engine" "${tools[@]}")
   elif [ -n "${GANTRY_TEST_ENGINE:-}${CI:-}" ]; then
@@ -107,7 +107,7 @@ mount_folders() {
 # The machine's own settings would apply to every engine. The rest is what the scripts of the packages would do.
 configure_tools() {
   rm -f /etc/docker/daemon.json
-  if [ "${GANTRY_TEST_ENGINE:-}" = sid ]; then
+  if [ "${GANTRY_TEST_ENGINE:-sid}" = sid ] && [ -d "$cache/debian/engine-sid/usr" ]; then
     mkdir -p /etc/docker
     echo '{"features": {"containerd-snapshotter": true}}' >/etc/docker/daemon.json
   fi

@@ -42,9 +42,9 @@ test_core() {
 # test_system [AREA...]: the slow tests of the other projects always run, beside the native compiler.
 test_system() {
   local area project namespaces=() others=(Gantry.{Unit,Engine,Simulated}Tests)
-  [ $# != 0 ] || set -- "${areas[@]}" old-engine new-engine
+  [ $# != 0 ] || set -- "${areas[@]}" classic-store old-engine
   for area in "$@"; do
-    [[ " ${areas[*]} smoke old-engine new-engine " == *" $area "* ]] || die "There is no area '$area'. Choose from: ${areas[*]} smoke old-engine new-engine"
+    [[ " ${areas[*]} smoke classic-store old-engine " == *" $area "* ]] || die "There is no area '$area'. Choose from: ${areas[*]} smoke classic-store old-engine"
     [[ " ${areas[*]} " != *" $area "* ]] || namespaces+=("Gantry.SystemTests.${area^}")
   done
   [ "$(id -u)" = 0 ] || die "The system tests need root. Run ./dev test-system as root."
@@ -77,7 +77,7 @@ test_system() {
     finish_tests Gantry.SystemTests@smoke
   fi
   if [[ " $* " == *" old-engine "* ]]; then test_other_engine bookworm; fi
-  if [[ " $* " == *" new-engine "* ]]; then test_other_engine sid; fi
+  if [[ " $* " == *" classic-store "* ]]; then test_other_engine trixie; fi
   end_run
 }
 

@@ -53,13 +53,13 @@ fetch_tools() (
   fetch_fast_tools
   [ "$1" != fast ] || return 0
   unpack_missing core "${core_tools[@]}"
-  fetch_engine trixie
+  fetch_engine sid
   [ "$1" != core ] || return 0
   build/sandbox.sh disk samples/shop/make-images --root-only
   mkdir -p "$cache/opt"
   unpack_missing system "${system_tools[@]}"
   fetch_engine bookworm
-  fetch_engine sid
+  fetch_engine trixie
   fetch_builder_client
   fetch_conda_tools
   fetch_lego

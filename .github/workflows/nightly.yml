@@ -44,7 +44,8 @@ jobs:
           curl -fsSL https://download.docker.com/linux/static/stable/x86_64/docker-${{ matrix.engine }}.tgz |
             tar -xz -C $engine/bin --strip-components 1
           mv $engine/bin/dockerd $engine/sbin
-          ./dev test-system new-engine
+          ./dev test
+          ./dev test-system smoke
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
