@@ -139,7 +139,7 @@ test_faults() {
   export GANTRY_LONG=1
   test_fast --filter-class '*StackChangePlannerTests' '*PlacerPropertyTests'
   test_native --filter-class '*KillLoopTests' '*JobKillTests' '*FaultTests' '*MovingTasksTests' '*ShopTests' \
-    '*WellKnownStacksTests' '*TunnelTests' "$@"
+    '*WellKnownStacksTests' '*TunnelTests' '*ImageEditTests' "$@"
 }
 
 # Formats the files that differ from the last commit, then builds with the analyzers and runs the unit tests.

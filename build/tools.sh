@@ -82,7 +82,12 @@ fetch_fast_tools() {
 }
 
 # fetch_engine bookworm|trixie|sid: Debian 12 has Docker Engine 20.10, Debian 13 has 26.1, and unstable has 28 or newer.
-fetch_engine() { [ -x "$cache/debian/engine-$1/usr/sbin/dockerd" ] || unpack_debian "$cache/debian/engine-$1" "$own_arch" "$1" docker.io containerd; }
+fetch_engine() {
+  local folder="$cache/debian/engine-$1"
+  [ -x "$folder/usr/sbin/dockerd" ] || unpack_debian "$folder" "$own_arch" "$1" docker.io containerd
+  # With it, `docker build` uses BuildKit, as in every new installation.
+  [ "$1" != sid ] || [ -d "$folder/usr/libexec/docker/cli-plugins" ] || unpack_debian "$folder" "$own_arch" sid docker-buildx
+}
 
 # For build/builder-image.sh. Debian 12 has no buildx.
 fetch_builder_client() { [ -x "$cache/debian/builder/usr/bin/docker" ] || unpack_debian "$cache/debian/builder" "$own_arch" trixie docker-cli docker-buildx; }
@@ -159,6 +164,15 @@ fetch_monitor_programs() {
   [ ! -x "$folder/usr/bin/cadvisor" ] || return 0
   unpack_debian "$folder" "$own_arch" trixie prometheus promtool prometheus-alertmanager prometheus-node-exporter victoria-metrics
   unpack_debian "$folder" "$own_arch" bullseye cadvisor
+}
+
+# For the benchmark image-edit: the libraries of an application, the next version of one, and the floor.
+fetch_python_libraries() {
+  local folder="$cache/opt/python-libraries"
+  [ ! -x "$folder/rsync/usr/bin/rsync" ] || return 0
+  unpack_debian "$folder/current" "$own_arch" bookworm python3-{django,numpy,pandas,pandas-lib,sqlalchemy,sympy,pygments}
+  unpack_debian "$folder/upgraded" "$own_arch" trixie python3-sqlalchemy
+  unpack_debian "$folder/rsync" "$own_arch" bookworm rsync libpopt0
 }
 
 # The Aspire dashboard receives traces by OTLP, and has an API to read them back.

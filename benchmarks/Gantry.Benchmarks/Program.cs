@@ -54,6 +54,7 @@ Benchmark[] all =
     PortForwardSpeed.Benchmark,
     ProvisioningSpeed.Benchmark,
     ImageTransferSpeed.Benchmark,
+    ImageEditSpeed.Benchmark,
     EndpointSpeed.Benchmark,
     RoutingRecoverySpeed.Benchmark,
     PageSpeed.Benchmark,

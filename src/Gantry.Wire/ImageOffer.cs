@@ -3,7 +3,7 @@ using Gantry.Model.Ids;
 namespace Gantry.Wire;
 
 /// <summary>Describes the image that a sender offers, or why it cannot send one.</summary>
-/// <param name="Id"><c>sha256:…</c>.</param>
+/// <param name="Id">See <see cref="Images.ImageContentId"/>.</param>
 /// <param name="Bytes">Size on disk.</param>
 /// <param name="Layers">Digests of the uncompressed layers, base first.</param>
 public sealed record ImageOffer(string Id, long Bytes, IReadOnlyList<string> Layers)
@@ -30,7 +30,7 @@ public sealed record ImageOffer(string Id, long Bytes, IReadOnlyList<string> Lay
     public bool IsFromRegistry { get; init; }
 
     /// <summary>Name of the WebSocket sub-protocol over which clients send images.</summary>
-    public const string Protocol = "gantry.image.v1";
+    public const string Protocol = "gantry.image.v2";
 
     public static ImageOffer FromProblem(string problem) => new("", 0, []) { Problem = problem };
 }

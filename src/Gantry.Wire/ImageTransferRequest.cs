@@ -3,7 +3,7 @@ using Gantry.Model.Ids;
 namespace Gantry.Wire;
 
 // An image goes from one engine to another over a bidirectional stream: the request (from a worker only), the offer,
-// the acceptance, and then the archive as 'docker save' writes it, until the stream ends.
+// the acceptance, the layout, and then a request and an answer for each layer that the receiver lacks.
 
 /// <summary>The first message that a worker sends when it needs an image that other nodes may have.</summary>
 /// <param name="Image">Reference or id.</param>

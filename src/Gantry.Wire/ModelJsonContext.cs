@@ -80,6 +80,8 @@ namespace Gantry.Wire;
 [JsonSerializable(typeof(ImageTransferRequest))]
 [JsonSerializable(typeof(ImageOffer))]
 [JsonSerializable(typeof(ImageOfferResponse))]
+[JsonSerializable(typeof(ImageLayout))]
+[JsonSerializable(typeof(LayerRequest))]
 [JsonSerializable(typeof(ImageTransferResult))]
 [JsonSerializable(typeof(VolumeOperationResult))]
 [JsonSerializable(typeof(NodeUpgradeResult))]

@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Ids;
+using Gantry.Model.Images;
 using Gantry.Model.Importing;
 using Gantry.Model.Ingress;
 using Gantry.Model.Networks;
@@ -160,7 +161,17 @@ public abstract record NodeCommand
 
     /// <summary>The client begins with an <see cref="ImageOffer"/>; the worker ends with an <see cref="ImageTransferResult"/>.</summary>
     /// <param name="Name">Null leaves the image without a name.</param>
-    public sealed record ReceiveImage(string? Name) : StreamCommand;
+    /// <param name="Owner">Null if the image is not sent for a stack.</param>
+    /// <param name="IsConfined">Whether the client may use, and learn of, only the images of that stack.</param>
+    public sealed record ReceiveImage(string? Name, ImageOwner? Owner = null, bool IsConfined = false) : StreamCommand
+    {
+        public bool IsOfStack(string tag) => Owner is not null && KeptImageName.IsOfStack(tag, Owner.Stack);
+
+        /// <summary>Whether an image with this tag is likely to have most files of the new one.</summary>
+        public bool IsEarlierVersion(string tag) =>
+            (Owner is not null && KeptImageName.IsOfService(tag, Owner))
+            || (Name is not null && ImageReferenceParser.HaveSameRepository(tag, Name));
+    }
 
     /// <param name="IsMeasured">Also measures the volumes, which takes long.</param>
     public sealed record ListVolumes(bool IsMeasured) : NodeCommand<IReadOnlyList<VolumeDiskUsage>>

@@ -1,6 +1,6 @@
+using System.Collections.ObjectModel;
 using System.ComponentModel;
 using System.Diagnostics;
-using System.Text;
 using Gantry.Cli.Output;
 using Gantry.Compose.Projects;
 using Gantry.Host.Processes;
@@ -17,8 +17,14 @@ namespace Gantry.Cli.Client;
 /// <param name="isQuiet">Shows only errors.</param>
 internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
 {
+    private readonly LocalDocker _docker = new(environment);
+
     /// <summary>Those of the cluster's nodes, for example <c>amd64</c>; empty if they are unknown.</summary>
     public IReadOnlyList<string> NodeArchitectures { get; init; } = [];
+
+    /// <summary>The variables that secrets come from, with the values that the rest of the file has.</summary>
+    public IReadOnlyDictionary<string, string> SecretVariables { get; init; } =
+        ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>Builds services one after the other, after the services whose images they use.</summary>
     /// <param name="folder">The project folder.</param>
@@ -34,28 +40,31 @@ internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
         if (services.Count == 0)
             return [];
         var architecture = await ReadArchitectureAsync(services, ct);
-        var arguments = new DockerBuildCommandBuilder(
-            folder,
-            stack.Secrets.ToDictionary(s => s.Name),
-            stack.Services.ToDictionary(s => s.Name, s => s.Container.Image)
-        );
+        using var bases = new BuildBases(_docker, folder);
+        var arguments = new DockerBuildCommandBuilder(folder, stack.Secrets.ToDictionary(s => s.Name), bases.Contexts);
 
-        // A migration has the build of its service.
+        // A worker or a migration often has the build of another service, under another name.
         Dictionary<string, string> idsByBuild = [];
         Dictionary<string, string> ids = [];
-        foreach (var service in BuildOrder.List(stack.Services, services))
+        var ordered = BuildOrder.List(stack.Services, services);
+        foreach (var service in ordered)
         {
+            var image = service.Container.Image;
             var build = service.Build! with { Platforms = ChoosePlatforms(service, architecture) };
-            var key = $"{service.Container.Image} {JsonWithoutDefaults.Write(build)}";
-            if (!idsByBuild.TryGetValue(key, out var id))
+            var key = JsonWithoutDefaults.Write(build);
+            if (idsByBuild.TryGetValue(key, out var id))
+                await _docker.ReadAsync(["tag", id, image], ct);
+            else
                 idsByBuild[key] = id = await BuildAsync(
                     service.Name,
+                    arguments.Build(build, image),
                     build,
-                    service.Container.Image,
-                    arguments,
+                    image,
                     folder,
                     ct
                 );
+            if (ordered.SelectMany(BuildOrder.ListBases).Contains(service.Name))
+                await bases.AddAsync(service.Name, image, id, ct);
             if (services.Contains(service.Name))
                 ids[service.Name] = id;
         }
@@ -77,16 +86,9 @@ internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
 
     private async Task<string> ReadArchitectureAsync(IEnumerable<string> services, CancellationToken ct)
     {
-        using var output = new MemoryStream();
         try
         {
-            await LocalImageUploader.RunDockerAsync(
-                environment,
-                ["version", "--format", "{{.Server.Arch}}"],
-                output,
-                ct
-            );
-            return Encoding.UTF8.GetString(output.ToArray()).Trim();
+            return await _docker.ReadAsync(["version", "--format", "{{.Server.Arch}}"], ct);
         }
         catch (CliException ex)
         {
@@ -101,14 +103,13 @@ internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
 
     private async Task<string> BuildAsync(
         string service,
+        IReadOnlyList<string> command,
         BuildSpec build,
         string image,
-        DockerBuildCommandBuilder arguments,
         string folder,
         CancellationToken ct
     )
     {
-        var command = arguments.Build(build, image);
         var code = await RunDockerAsync(
             isQuiet ? [command[0], "--quiet", .. command.Skip(1)] : command,
             build,
@@ -160,6 +161,8 @@ internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
             // the terminal.
             RedirectStandardOutput = true,
         };
+        foreach (var (name, value) in SecretVariables)
+            start.Environment[name] = value;
         if (DockerBuildCommandBuilder.NeedsBuildKit(build))
             start.Environment["DOCKER_BUILDKIT"] = "1";
 

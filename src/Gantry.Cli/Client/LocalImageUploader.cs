@@ -1,22 +1,17 @@
-using System.ComponentModel;
-using System.Diagnostics;
-using System.Net.WebSockets;
-using System.Text.Json;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
-using Gantry.Host.Processes;
 using Gantry.Model.Api;
+using Gantry.Model.Images;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
-using Gantry.Wire;
+using Gantry.Wire.Images;
 
 namespace Gantry.Cli.Client;
 
-/// <summary>Finds images in the local Docker Engine and uploads them to the cluster.</summary>
-internal sealed class LocalImageUploader(ApiClient api, CliEnvironment environment)
+/// <summary>Finds the images of a deploy that only the local Docker Engine has, and sends them to the cluster.</summary>
+internal sealed class LocalImageUploader(ApiClient api, Printer printer, bool isQuiet)
 {
-    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
-
+    private readonly LocalDocker _docker = new(printer.Environment);
     private readonly Dictionary<string, (string Image, long Bytes)> _unsent = [];
 
     /// <summary>
@@ -40,69 +35,40 @@ internal sealed class LocalImageUploader(ApiClient api, CliEnvironment environme
             ],
         };
 
-    /// <summary>Returns the given images that exist in the local Docker Engine, in no particular order.</summary>
-    /// <param name="images">References or ids.</param>
-    /// <returns>Empty if there is no docker, or it does not respond.</returns>
-    public static async Task<IReadOnlyList<LocalImageDetails>> FindAsync(
-        CliEnvironment environment,
-        IReadOnlyCollection<string> images,
-        CancellationToken ct
-    )
-    {
-        if (images.Count == 0 || Start(environment, ["image", "inspect", .. images]) is not { } docker)
-            return [];
-        using (docker)
-        using (var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(ct))
-        {
-            timeoutCts.CancelAfter(ResponseTimeout);
-            docker.BeginErrorReadLine();
-            try
-            {
-                // Docker prints the images that it found, and an error for each of the others.
-                var found = await docker.StandardOutput.ReadToEndAsync(timeoutCts.Token);
-                await docker.WaitForExitAsync(timeoutCts.Token);
-                return string.IsNullOrWhiteSpace(found)
-                    ? []
-                    : JsonSerializer.Deserialize(found, LocalImageJsonContext.Default.IReadOnlyListLocalImageDetails)
-                        ?? [];
-            }
-            catch (OperationCanceledException) when (!ct.IsCancellationRequested)
-            {
-                // A hanging local engine must not prevent a deploy to the cluster.
-                docker.Kill();
-                return [];
-            }
-        }
-    }
-
     /// <summary>
     /// Sends the images of a deploy that only this machine's docker has, and adds their ids to its bundle.
     /// </summary>
     /// <param name="services">The services whose image may be in the local Docker Engine.</param>
     /// <param name="isDryRun">If true, no image is sent.</param>
+    /// <param name="nodeArchitectures">Empty if they are unknown.</param>
     public async Task<Bundle> AddToAsync(
         Bundle bundle,
+        string stack,
         IReadOnlyList<ServiceSpec> services,
+        IReadOnlyList<string> nodeArchitectures,
         bool isDryRun,
         CancellationToken ct
     )
     {
         var images = services.GroupBy(s => bundle.BuiltImages.GetValueOrDefault(s.Name) ?? s.Container.Image).ToList();
-        var found = await FindAsync(environment, [.. images.Select(i => i.Key)], ct);
+        var found = await _docker.FindAsync([.. images.Select(i => i.Key)], ct);
         if (found.Count == 0)
             return bundle;
-        var listed = await api.CallAsync(ImageApi.List, ct);
-        var (onNodes, pulled) = (GetImagesOnNodes(listed.Items), GetImagesOnNodes(listed.Items.Where(i => !i.IsLocal)));
+        var listed = (await api.CallAsync(ImageApi.List, ct)).Items;
+        var onNodes = GetImagesOnNodes(listed);
         var ids = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (var users in images)
         {
             var isBuilt = bundle.BuiltImages.ContainsKey(users.First().Name);
             if (
                 found.FirstOrDefault(i => i.Is(users.Key)) is not { } image
-                || !(isBuilt || await IsLocalAsync(image, users.Key, pulled, ct))
+                || !(isBuilt || await IsLocalAsync(image, users.Key, listed, ct))
             )
                 continue;
-            var id = onNodes.Contains(image.Id) ? image.Id : await SendAsync(image, users, isDryRun, ct);
+            image = await _docker.SelectPlatformAsync(image, nodeArchitectures, ct);
+            var id = image.ComputeContentId();
+            if (!onNodes.Contains(id))
+                id = await SendAsync(image, stack, users, isDryRun, ct);
             foreach (var service in users)
                 ids[service.Name] = id;
         }
@@ -114,18 +80,25 @@ internal sealed class LocalImageUploader(ApiClient api, CliEnvironment environme
         };
     }
 
+    /// <returns>The ID by which the cluster knows the image.</returns>
     private async Task<string> SendAsync(
         LocalImageDetails image,
+        string stack,
         IEnumerable<ServiceSpec> users,
         bool isDryRun,
         CancellationToken ct
     )
     {
-        if (!isDryRun)
-            return (await PushAsync(image, users.First().Container.Image, node: null, movesTag: false, ct)).Id;
-        foreach (var service in users)
-            _unsent[service.Name] = (service.Container.Image, image.Size);
-        return image.Id;
+        if (isDryRun)
+        {
+            foreach (var service in users)
+                _unsent[service.Name] = (service.Container.Image, image.Size);
+            return image.ComputeContentId();
+        }
+
+        var first = users.First();
+        var target = new ImagePushTarget(first.Container.Image) { Owner = new ImageOwner(stack, first.Name) };
+        return (await new ImagePusher(api, printer, isQuiet).PushAsync(image, target, ct)).Id;
     }
 
     private static HashSet<string> GetImagesOnNodes(IEnumerable<ImageItem> images) =>
@@ -141,142 +114,41 @@ internal sealed class LocalImageUploader(ApiClient api, CliEnvironment environme
         [.. service.Tasks.Select(t => t.Node).OfType<string>().Distinct().Order(StringComparer.Ordinal)];
 
     /// <summary>Whether no registry has the image.</summary>
-    /// <param name="pulled">Digests that nodes have from a registry.</param>
+    /// <param name="listed">The images of the cluster.</param>
     private async Task<bool> IsLocalAsync(
         LocalImageDetails image,
         string name,
-        HashSet<string> pulled,
+        IReadOnlyList<ImageItem> listed,
         CancellationToken ct
     )
     {
-        if (image.RepoDigests is not { Count: > 0 } digests)
+        var digests = (image.RepoDigests ?? []).Where(digest => !KeptImageName.Is(digest)).ToList();
+        if (RegistryEvidence.Exists(image.Id, digests, image.Identity, manifests: null))
+            return false;
+        if (digests is [] || image.Identity is not null)
             return true;
 
-        // With containerd's image store, docker also lists a digest for what was only built here.
-        if (!digests.Any(d => ImageReferenceParser.GetDigest(d) == image.Id) || pulled.Contains(image.Id))
+        // containerd's image store lists a digest for every name. The cluster may have met the image, or its name.
+        if (GetImagesOnNodes(listed.Where(item => !item.IsLocal && !item.IsInRegistry)).Contains(image.Id))
             return false;
-        return (await api.CallAsync(ImageApi.GetDigest.WithQuery("name", name), ct)).Digest is null;
-    }
+        var content = image.ComputeContentId();
+        if (
+            listed.Any(item =>
+                item.Identity == content
+                || (item.IsLocal && item.UsedBy.Count > 0 && ImageReferenceParser.AreSame(item.Reference, name))
+            )
+        )
+            return true;
+        var version = await _docker.ReadAsync(["version", "--format", "{{.Client.APIVersion}}"], ct);
+        if (
+            Version.TryParse(version, out var negotiated)
+            && negotiated >= Version.Parse(RegistryEvidence.IdentityApiVersion)
+        )
+            return true;
 
-    /// <summary>Sends an image of the local Docker Engine, without the layers that the receiver has.</summary>
-    /// <param name="name">The name to give the image, or null for no name.</param>
-    /// <param name="node">The target node, or null to let the server choose.</param>
-    /// <param name="movesTag">Whether an image for the cluster's registry gets the tag of its name there.</param>
-    /// <exception cref="CliException">The cluster does not accept the image, or docker cannot read it.</exception>
-    public async Task<ImageTransferResult> PushAsync(
-        LocalImageDetails image,
-        string? name,
-        string? node,
-        bool movesTag,
-        CancellationToken ct
-    )
-    {
-        var offer = new ImageOffer(image.Id, image.Size, image.RootFS?.Layers ?? [])
-        {
-            Tags = movesTag && name is not null ? [name] : [],
-        };
-        Process? docker = null;
-        try
-        {
-            return await PushAsync(offer, name, node, Save, ct);
-        }
-        finally
-        {
-            docker?.Kill();
-            docker?.Dispose();
-        }
-
-        Task<Stream> Save(CancellationToken token)
-        {
-            docker = Start(environment, ["save", image.Id]) ?? throw CreateNoDockerError();
-            docker.BeginErrorReadLine();
-            return Task.FromResult(docker.StandardOutput.BaseStream);
-        }
-    }
-
-    /// <summary>Sends an archive of <c>docker save</c> to a node, or to the cluster's registry if its name is there.</summary>
-    /// <param name="open">Opens the archive; called only if something must be sent.</param>
-    /// <exception cref="CliException">The cluster does not accept the image.</exception>
-    public async Task<ImageTransferResult> PushAsync(
-        ImageOffer offer,
-        string? name,
-        string? node,
-        Func<CancellationToken, Task<Stream>> open,
-        CancellationToken ct
-    )
-    {
-        var request = ImageApi.Upload.WithQuery("id", offer.Id).WithQuery("name", name).WithQuery("node", node);
-        using var socket = await api.ConnectWebSocketAsync(request, ImageOffer.Protocol, ct);
-        await using var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
-        try
-        {
-            await ImageArchiveSender.SendAsync(stream, offer, open, ct);
-            var result = await stream.ReadMessageAsync<ImageTransferResult>(ct);
-            var receiver = result.Node is null ? "The cluster's registry" : $"Node {result.Node}";
-            return result.Problem is null
-                ? result
-                : throw new CliException(
-                    ExitCode.Error,
-                    $"{receiver} did not accept image {name ?? offer.Id}: {result.Problem}"
-                );
-        }
-        catch (Exception ex) when (ex is WorkerConnectionException or IOException or WebSocketException)
-        {
-            throw new CliException(
-                ExitCode.Unreachable,
-                $"Sending image {name ?? offer.Id} failed: {ex.Message}",
-                "Check the nodes with 'gantry node ls', then retry.",
-                ex
-            );
-        }
-    }
-
-    /// <summary>Runs the docker command, and copies its standard output.</summary>
-    /// <exception cref="CliException">Docker is not installed, or the command failed.</exception>
-    public static async Task RunDockerAsync(
-        CliEnvironment environment,
-        IReadOnlyList<string> arguments,
-        Stream output,
-        CancellationToken ct
-    )
-    {
-        using var docker = Start(environment, arguments) ?? throw CreateNoDockerError();
-        try
-        {
-            var errors = docker.StandardError.ReadToEndAsync(ct);
-            await docker.StandardOutput.BaseStream.CopyToAsync(output, ct);
-            await docker.WaitForExitAsync(ct);
-            if (docker.ExitCode != 0)
-                throw new CliException(
-                    ExitCode.Error,
-                    $"'docker {string.Join(' ', arguments)}' failed: {(await errors).Trim()}"
-                );
-        }
-        finally
-        {
-            docker.Kill();
-        }
-    }
-
-    private static CliException CreateNoDockerError() => new(ExitCode.Error, "Cannot run the docker command.");
-
-    /// <returns>Null if docker is not installed.</returns>
-    private static Process? Start(CliEnvironment environment, IReadOnlyList<string> arguments)
-    {
-        try
-        {
-            return ChildProcess.Start(
-                new ProcessStartInfo(environment.DockerProgram, arguments)
-                {
-                    RedirectStandardOutput = true,
-                    RedirectStandardError = true,
-                }
-            );
-        }
-        catch (Win32Exception)
-        {
-            return null;
-        }
+        // An engine before 29.2 does not know where an image came from.
+        var exact = ImageReferenceParser.WithDigest(name, image.Id);
+        return (await api.CallAsync(ImageApi.GetDigest.WithQuery("name", exact), ct)).Digest is null;
     }
 
     /// <summary>Whether the client's docker may have the image that the file refers to.</summary>
@@ -286,22 +158,3 @@ internal sealed class LocalImageUploader(ApiClient api, CliEnvironment environme
         && service.Container.PullPolicy != PullPolicy.Always
         && service.Build is not { IsOnlySource: true };
 }
-
-/// <summary>What <c>docker image inspect</c> prints for an image.</summary>
-internal sealed record LocalImageDetails(string Id, long Size)
-{
-    public IReadOnlyList<string>? RepoTags { get; init; }
-
-    public IReadOnlyList<string>? RepoDigests { get; init; }
-
-    public string? Architecture { get; init; }
-
-    public LocalImageLayers? RootFS { get; init; }
-
-    /// <param name="image">The image reference or ID.</param>
-    public bool Is(string image) =>
-        Id == image || RepoTags?.Contains(ImageReferenceParser.ToFamiliarName(image)) == true;
-}
-
-/// <summary>The layers of an image in the local Docker Engine.</summary>
-internal sealed record LocalImageLayers(IReadOnlyList<string>? Layers);

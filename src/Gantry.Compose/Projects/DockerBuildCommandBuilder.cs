@@ -8,11 +8,11 @@ namespace Gantry.Compose.Projects;
 /// <summary>Builds the arguments of <c>docker build</c> from a service's <c>build</c> section. Pure.</summary>
 /// <param name="folder">The project folder; contexts and files are relative to it.</param>
 /// <param name="secrets">The stack's secrets by name.</param>
-/// <param name="images">Image names by service.</param>
+/// <param name="bases">By service, the contexts that stand for the images that were just built.</param>
 public sealed class DockerBuildCommandBuilder(
     string folder,
     IReadOnlyDictionary<string, SecretSpec> secrets,
-    IReadOnlyDictionary<string, string> images
+    IReadOnlyDictionary<string, string> bases
 )
 {
     /// <summary>Docker reads the Dockerfile from standard input.</summary>
@@ -92,6 +92,13 @@ public sealed class DockerBuildCommandBuilder(
         || build.NoCacheFilter.Count > 0
         || (build.Provenance ?? build.Sbom) is not null;
 
+    /// <summary>
+    /// Returns the context for an image in a folder. For a name, BuildKit with containerd's image store would ask a registry
+    /// first, and take the image that it finds there.
+    /// </summary>
+    /// <remarks>buildx 0.33 fails without a tag (docker/buildx#3793), although only the digest counts.</remarks>
+    public static string FormatLayoutContext(string folder, string digest) => $"oci-layout://{folder}:latest@{digest}";
+
     private static string[] FormatAttestation(string option, string? mode) => mode is null ? [] : [$"{option}={mode}"];
 
     private string? ResolveDockerfile(BuildSpec build)
@@ -104,9 +111,7 @@ public sealed class DockerBuildCommandBuilder(
     }
 
     private string ResolveAdditionalContext(string context) =>
-        BuildSpec.GetContextService(context) is { } service
-            ? $"docker-image://{images[service]}"
-            : ResolveContext(context);
+        BuildSpec.GetContextService(context) is { } service ? bases[service] : ResolveContext(context);
 
     private string ResolveContext(string context) =>
         RemoteComposePathDetector.Is(context) ? context : Path.GetFullPath(context, folder);

@@ -101,11 +101,14 @@ internal sealed class BlobStore(string dataDirectory, TimeProvider time)
     }
 
     /// <summary>Begins a blob. Disposing the writer before its commit leaves nothing behind.</summary>
-    public BlobWriter CreateWriter()
+    public BlobWriter CreateWriter() =>
+        new(this, Path.Combine(CreateDraftFolder(), $"{Interlocked.Increment(ref _lastDraft)}"), time);
+
+    /// <returns>The folder for what is being uploaded.</returns>
+    public string CreateDraftFolder()
     {
         Directory.CreateDirectory(_blobs, OwnerOnly);
-        Directory.CreateDirectory(_drafts, OwnerOnly);
-        return new BlobWriter(this, Path.Combine(_drafts, $"{Interlocked.Increment(ref _lastDraft)}"), time);
+        return Directory.CreateDirectory(_drafts, OwnerOnly).FullName;
     }
 
     /// <summary>Copies a blob from another manager. The size limit does not apply, because the blob was accepted.</summary>

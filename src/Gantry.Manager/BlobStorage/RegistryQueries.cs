@@ -23,13 +23,10 @@ internal static class RegistryQueries
         /// <returns>Null if the image is not in the cluster's registry.</returns>
         public RegistryManifest? FindRegistryImage(string image)
         {
-            if (ImageReferenceParser.IsId(image))
-                return state
-                    .GetAll<RegistryManifest>()
-                    .Where(m => m.GetImageIds().Contains(image))
-                    .MinBy(m => m.PushedAt);
             if (!ClusterRegistry.Contains(image))
-                return null;
+                return ImageReferenceParser.GetIdOrDigest(image) is { } id
+                    ? state.GetAll<RegistryManifest>().Where(m => m.GetImageIds().Contains(id)).MinBy(m => m.PushedAt)
+                    : null;
             var (repository, reference) = ClusterRegistry.Parse(image);
             return state.FindManifest(repository, reference);
         }

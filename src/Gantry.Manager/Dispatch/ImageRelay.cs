@@ -6,6 +6,7 @@ using Gantry.Model.Ids;
 using Gantry.Model.Images;
 using Gantry.Model.NodeOperations;
 using Gantry.Wire;
+using Gantry.Wire.Images;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Dispatch;
@@ -20,8 +21,6 @@ internal sealed partial class ImageRelay(StateStore store, BlobStore blobs, Time
     /// served sooner as each node that has received the image can send it too.
     /// </summary>
     private const int MaxPerSource = 3;
-
-    private static readonly Version ZstdApiVersion = new(1, 42);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, int> _sending = [];
@@ -145,11 +144,11 @@ internal sealed partial class ImageRelay(StateStore store, BlobStore blobs, Time
             return;
         }
 
-        RegistryImageArchive archive;
+        ImageParts parts;
         try
         {
             var platform = new ImagePlatform(facts.Os, facts.Architecture);
-            archive = await RegistryImageArchive.OpenAsync(state, blobs, manifest, platform, time, ct);
+            parts = await RegistryImageReader.OpenAsync(state, blobs, manifest, platform, time, ct);
         }
         catch (RegistryException ex)
         {
@@ -157,22 +156,10 @@ internal sealed partial class ImageRelay(StateStore store, BlobStore blobs, Time
             return;
         }
 
-        // The engine would only report "unexpected EOF".
-        if (archive.HasZstdLayers && Version.TryParse(facts.EngineApiVersion, out var api) && api < ZstdApiVersion)
-        {
-            var problem =
-                $"its layers are compressed with zstd, which Docker {facts.EngineVersion} cannot read. Upgrade to Docker 23, or push it with gzip";
-            await receiver.WriteMessageAsync(ImageOffer.FromProblem(problem), ct);
-            return;
-        }
-
-        await receiver.WriteMessageAsync(archive.Offer, ct);
-        if (await receiver.ReadMessageAsync<ImageOfferResponse>(ct) is not { IsKnown: false } accepted)
-            return;
-        LogSendingFromRegistry(image, node);
-        var blocks = new ChunkedStreamWriter(_bandwidth.Throttle(receiver));
-        await archive.WriteAsync(blocks, accepted.KnownLayers, ct);
-        await blocks.EndAsync(ct);
+        var offer = parts.ToOffer() with { Tags = [.. manifest.GetNames()], IsFromRegistry = true };
+        var sender = new ImageSender(new DuplexStream(receiver, _bandwidth.Throttle(receiver)));
+        if (await sender.SendAsync(offer, _ => Task.FromResult(parts), ct))
+            LogSentFromRegistry(image, node);
     }
 
     /// <summary>Waits until a node that has the image may send it.</summary>
@@ -224,8 +211,8 @@ internal sealed partial class ImageRelay(StateStore store, BlobStore blobs, Time
     [LoggerMessage(LogLevel.Information, "Sending image {Image} from node {From} to node {To}")]
     private partial void LogSending(string image, NodeId from, NodeId to);
 
-    [LoggerMessage(LogLevel.Information, "Sending image {Image} from the registry to node {To}")]
-    private partial void LogSendingFromRegistry(string image, NodeId to);
+    [LoggerMessage(LogLevel.Information, "Sent image {Image} from the registry to node {To}")]
+    private partial void LogSentFromRegistry(string image, NodeId to);
 
     [LoggerMessage(LogLevel.Warning, "An image transfer with node {Node} ended early: {Reason}")]
     private partial void LogBroken(NodeId node, string reason);

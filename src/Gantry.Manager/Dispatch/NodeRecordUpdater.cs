@@ -169,7 +169,11 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
                         && JsonWithoutDefaults.AreEqual(listed.Images, images)
                     )
                 )
-                    tx.Put(new ImageInventory(node.Id, images));
+                {
+                    var inventory = new ImageInventory(node.Id, images);
+                    tx.Put(inventory);
+                    RevisionImageUpdater.Apply(tx, inventory);
+                }
             },
             ct
         );

@@ -230,8 +230,7 @@ internal sealed partial class TaskStatusInbox(
         // Otherwise a single compromised node could decide what all others pull and run.
         if (
             !ImageReferenceParser.IsId(identity)
-            && ImageReferenceParser.GetRepository(identity)
-                != ImageReferenceParser.GetRepository(revision.Container.Image)
+            && !ImageReferenceParser.HaveSameRepository(identity, revision.Container.Image)
         )
             return;
         tx.Put(

@@ -34,12 +34,17 @@ public sealed record RegistryManifest(string Repository, ContentDescriptor Descr
         init => field = value ?? [];
     } = [];
 
-    /// <summary>The IDs that the image had in Docker's containerd image store when it was sent. Null: none.</summary>
+    /// <summary>The IDs in Docker's containerd image store by which services run the image. Null: none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? ContainerdIds { get; init; }
 
+    /// <summary>See <see cref="Nodes.NodeImage.ContentId"/>. Null unless the manager has verified the layers.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ContentId { get; init; }
+
     /// <summary>Returns the IDs by which a service may run it. An index has none.</summary>
-    public IEnumerable<string> GetImageIds() => Config is null ? [] : [Config.Digest, .. ContainerdIds ?? []];
+    public IEnumerable<string> GetImageIds() =>
+        ((string?[])[Config?.Digest, ContentId, .. ContainerdIds ?? []]).OfType<string>();
 
     /// <summary><c>gantry.internal/REPOSITORY@DIGEST</c>, which is also its key in the store.</summary>
     public string GetIdentity() => ClusterRegistry.FormatName(Repository, Descriptor.Digest);

@@ -63,6 +63,16 @@ public static class ImageReferenceParser
         return colon > image.LastIndexOf('/') ? name + image[colon..] : name + ":latest";
     }
 
+    /// <summary>Whether two references are ways to write one name.</summary>
+    public static bool AreSame(string one, string other) => ToFamiliarName(one) == ToFamiliarName(other);
+
+    /// <summary>Whether two references differ at most in their tags and digests.</summary>
+    public static bool HaveSameRepository(string one, string other) =>
+        AreSame(GetRepository(one), GetRepository(other));
+
+    /// <returns><c>sha256:…</c>; null for a name, which may mean another image tomorrow.</returns>
+    public static string? GetIdOrDigest(string image) => IsId(image) ? image : GetDigest(image);
+
     /// <summary>Whether the text is an engine's image id, which no registry knows.</summary>
     public static bool IsId(string image) =>
         image.StartsWith("sha256:", StringComparison.Ordinal) && !image.Contains('/', StringComparison.Ordinal);

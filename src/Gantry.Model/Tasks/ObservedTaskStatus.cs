@@ -109,10 +109,7 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
     /// </summary>
     public string? ImageIdentity { get; init; }
 
-    /// <summary>
-    /// Hash of what is in the image: equal for images that were built or loaded on each node by itself and have
-    /// different ids.
-    /// </summary>
+    /// <summary>The ID of the image's content, which is the same on every engine.</summary>
     public string? ImageContent { get; init; }
 
     /// <summary>

@@ -159,16 +159,24 @@ internal static class WorkerServices
                 var stateFiles = provider.GetRequiredService<WorkerStateFiles>();
                 return new PulledImages(stateFiles.LoadImages(), stateFiles.Save);
             })
+            .AddSingleton(provider => new NodeImageCatalog(engine, provider.GetRequiredService<PulledImages>(), time))
             .AddSingleton(provider => new NodeImagePuller(
                 engine,
                 FindLoginAsync,
-                new ImageTransferClient(engine, options.OpenImageStreamAsync, options.Settings.DataDirectory, time),
+                new ImageTransferClient(
+                    engine,
+                    provider.GetRequiredService<NodeImageCatalog>(),
+                    options.OpenImageStreamAsync,
+                    options.Settings.DataDirectory,
+                    time
+                ),
                 provider.GetRequiredService<PulledImages>(),
                 time,
                 provider.GetRequiredService<ILogger<NodeImagePuller>>()
             ))
             .AddSingleton(provider => new ImageGarbageCollector(
                 engine,
+                provider.GetRequiredService<NodeImageCatalog>(),
                 provider.GetRequiredService<PulledImages>(),
                 new RegistryImageCheck(engine, FindLoginAsync, time),
                 HostDiskUsageReader.GetUsedShare,

@@ -1,6 +1,8 @@
+using System.Net;
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using Gantry.Model.Services;
+using Gantry.Wire.Images;
 using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Docker;
@@ -8,15 +10,24 @@ namespace Gantry.Worker.Docker;
 /// <summary>Calls the image endpoints of the Docker Engine API.</summary>
 internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineImageApi
 {
-    public Task<ImageDetails> InspectAsync(string image, CancellationToken ct) =>
-        http.SendAsync(
+    private static readonly EngineApiVersion? WithIdentity = EngineApiVersion.Parse(
+        RegistryEvidence.IdentityApiVersion
+    );
+
+    public async Task<ImageDetails> InspectAsync(string image, CancellationToken ct)
+    {
+        var hasIdentity = await http.GetOfferedVersionAsync(ct) >= WithIdentity;
+        var details = await http.SendAsync(
             new EngineCallDescription("inspect image", image),
             HttpMethod.Get,
-            EngineApiPath.FromSegments("images", image, "json"),
+            EngineApiPath.FromSegments("images", image, "json").With("manifests", true),
             body: null,
             DockerJsonContext.Default.ImageDetails,
-            ct
+            ct,
+            hasIdentity ? WithIdentity : null
         );
+        return hasIdentity && details.Identity is null ? details with { Identity = new() } : details;
+    }
 
     public async Task<IReadOnlyList<ImageSummary>> ListAsync(EngineObjectFilter filter, CancellationToken ct) =>
         await http.SendAsync(
@@ -101,13 +112,12 @@ internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineIma
             ct
         );
 
-    public async Task<string> LoadAsync(Stream archive, CancellationToken ct)
+    public async Task<string> LoadAsync(Func<Stream, CancellationToken, Task> write, CancellationToken ct)
     {
         var call = new EngineCallDescription("load an image");
 
-        // The engine responds only after it has read the whole archive, however long that takes: the archive has its
-        // own timeout.
-        using var content = new UnnamedImageArchive(archive, call);
+        // The engine responds only after it has read the whole archive, however long that takes.
+        using var content = new WrittenContent(write);
         await using var stream = await http.OpenAsync(
             call,
             HttpMethod.Post,
@@ -117,17 +127,24 @@ internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineIma
             http.Deadlines.PullSilence,
             ct
         );
-        string? loaded = null;
-        await foreach (var line in ReadAsync(stream, call, ct))
-            loaded = LoadedImageRegex().Match(line.Text ?? "") is { Success: true } match
-                ? match.Groups[1].Value
-                : loaded;
-        return loaded ?? throw EngineException.CreateRefused(status: null, call, "the archive contains no image");
+        var output = string.Concat(await ReadAsync(stream, call, ct).Select(line => line.Text).ToListAsync(ct));
+        if (LoadedImageRegex().Match(output) is not { Success: true } loaded)
+            throw EngineException.CreateRefused(status: null, call, "the archive contains no image");
+        var id = loaded.Groups[1].Value;
+        if (UnpackErrorRegex().Match(output) is not { Success: true } error)
+            return id;
+
+        // containerd's image store keeps an image that it could not unpack, and the next transfer would take it for whole.
+        await RemoveAsync(id, force: false, ct);
+        throw EngineException.CreateRefused(status: null, call, error.Groups[1].Value);
     }
 
     // source: moby image/tarexport/load.go and daemon/containerd/image_exporter.go
-    [GeneratedRegex(@"^Loaded image(?: ID)?: (\S+)")]
+    [GeneratedRegex(@"^Loaded image(?: ID)?: (\S+)", RegexOptions.Multiline)]
     private static partial Regex LoadedImageRegex();
+
+    [GeneratedRegex(@"^Error unpacking image \S+ (.*)", RegexOptions.Multiline)]
+    private static partial Regex UnpackErrorRegex();
 
     /// <summary>Creates an image with one layer from a tar of its files.</summary>
     /// <param name="changes">Dockerfile lines such as <c>CMD ["sh"]</c>.</param>
@@ -174,6 +191,24 @@ internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineIma
             yield return (progress.ErrorDetail?.Text ?? progress.Error) is { } error
                 ? throw EngineException.CreateRefused(status: null, call, error)
                 : progress;
+        }
+    }
+
+    private sealed class WrittenContent(Func<Stream, CancellationToken, Task> write) : HttpContent
+    {
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+            write(stream, CancellationToken.None);
+
+        protected override Task SerializeToStreamAsync(
+            Stream stream,
+            TransportContext? context,
+            CancellationToken cancellationToken
+        ) => write(stream, cancellationToken);
+
+        protected override bool TryComputeLength(out long length)
+        {
+            length = 0;
+            return false;
         }
     }
 }

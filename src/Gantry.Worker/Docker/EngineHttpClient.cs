@@ -65,6 +65,13 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     public ValueTask<EngineApiVersion> GetApiVersionAsync(CancellationToken ct) =>
         _negotiated is { } known ? ValueTask.FromResult(known.Version) : new ValueTask<EngineApiVersion>(PingAsync(ct));
 
+    /// <summary>Returns the newest version that the engine has, which may be above the negotiated one.</summary>
+    public async ValueTask<EngineApiVersion> GetOfferedVersionAsync(CancellationToken ct)
+    {
+        var negotiated = await GetApiVersionAsync(ct);
+        return EngineApiVersion.Parse(_negotiated?.Offered) ?? negotiated;
+    }
+
     /// <summary>Sends a call and ignores the response body.</summary>
     /// <param name="timeout">The timeout, or null for <see cref="EngineTimeouts.Call"/>.</param>
     public async Task SendAsync(

@@ -59,5 +59,17 @@ internal static class EngineObjectLookupExtensions
                 return ImageReferenceParser.GetDigest(image) is { } id ? await images.FindAsync(id, ct) : null;
             }
         }
+
+        /// <param name="name">The new name, with or without a tag. Another image with this name loses it.</param>
+        public Task TagAsync(string image, string name, CancellationToken ct)
+        {
+            var repository = ImageReferenceParser.GetRepository(name);
+            return images.TagAsync(
+                image,
+                repository,
+                ImageReferenceParser.WithTag(name)[(repository.Length + 1)..],
+                ct
+            );
+        }
     }
 }

@@ -41,13 +41,11 @@ internal interface IEngineImageApi
     /// <summary>Returns the image with all its layers as a tar archive, like <c>docker save</c>.</summary>
     Task<Stream> SaveAsync(string image, CancellationToken ct);
 
-    /// <summary>
-    /// Creates an image from an archive of <see cref="SaveAsync"/>, which it reads to the end. Names in the archive are
-    /// ignored.
-    /// </summary>
+    /// <summary>Creates an image from an archive, like <c>docker load</c>.</summary>
+    /// <param name="write">Writes the archive.</param>
     /// <returns>The image ID. Engines with a different image store compute a different ID.</returns>
     /// <exception cref="EngineException">
     /// The archive is invalid, or lacks a layer that the engine does not have either.
     /// </exception>
-    Task<string> LoadAsync(Stream archive, CancellationToken ct);
+    Task<string> LoadAsync(Func<Stream, CancellationToken, Task> write, CancellationToken ct);
 }

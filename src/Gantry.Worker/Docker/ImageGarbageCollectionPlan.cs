@@ -1,3 +1,4 @@
+using Gantry.Model.Images;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Worker.Docker.Wire;
@@ -33,7 +34,7 @@ internal sealed record ImageGarbageCollectionPlan(
     {
         var present = images.GroupBy(i => i.Id).ToDictionary(g => g.Key, g => g.First());
         var inContainers = containers.Select(c => c.ImageId).OfType<string>().ToHashSet();
-        var retained = keep.Select(ImageReferenceParser.ToFamiliarName).ToHashSet();
+        var retained = Normalize(keep);
         var ours = pulled.Where(p => present.ContainsKey(p.Id)).ToList();
         var used = ours.Where(p => inContainers.Contains(p.Id) || IsRetained(present[p.Id], retained)).ToList();
         var toRemove = ours.Except(used)
@@ -48,9 +49,17 @@ internal sealed record ImageGarbageCollectionPlan(
         );
     }
 
+    /// <summary>Returns the images that services refer to, as <see cref="IsRetained"/> compares them.</summary>
+    public static HashSet<string> Normalize(IEnumerable<string> images) =>
+        [
+            .. images.Select(image =>
+                ImageReferenceParser.GetIdOrDigest(image) ?? ImageReferenceParser.ToFamiliarName(image)
+            ),
+        ];
+
     public static bool IsRetained(ImageSummary image, IReadOnlySet<string> retained) =>
         retained.Contains(image.Id)
-        || GetNames(image).Any(n => retained.Contains(ImageReferenceParser.ToFamiliarName(n)));
+        || retained.Overlaps(Normalize(GetNames(image).Select(name => KeptImageName.FindId(name) ?? name)));
 
     /// <summary>
     /// Returns the references to remove in order to delete the image: all of its names, or its ID if it has none.

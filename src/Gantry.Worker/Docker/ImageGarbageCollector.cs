@@ -1,4 +1,5 @@
 using Gantry.Model.Api;
+using Gantry.Model.Images;
 using Gantry.Model.Services;
 using Gantry.Worker.Docker.Wire;
 using Microsoft.Extensions.Hosting;
@@ -7,14 +8,15 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Worker.Docker;
 
 /// <summary>
-/// Garbage-collects images that this worker pulled and that are no longer used. Never removes an image that was on the
-/// node before.
+/// Garbage-collects images that this worker pulled or tagged, and that are no longer used. Never removes an image that has
+/// a name from somebody else.
 /// </summary>
 /// <param name="diskUsedShare">
 /// Used share of the disk that holds the engine's images, 0 to 1; null when unknown.
 /// </param>
 internal sealed partial class ImageGarbageCollector(
     IEngine engine,
+    NodeImageCatalog catalog,
     PulledImages pulled,
     RegistryImageCheck registries,
     Func<string?, double?> diskUsedShare,
@@ -44,7 +46,10 @@ internal sealed partial class ImageGarbageCollector(
     /// <summary>Runs one collection. Called only by the loop and by tests.</summary>
     public async Task CollectAsync(CancellationToken ct)
     {
-        if (_keep is not { } keep || pulled.All.Count == 0)
+        if (_keep is not { } keep)
+            return;
+        await KeepRetainedAsync(keep, ct);
+        if (pulled.All.Count == 0)
             return;
 
         _engineFolder = new EngineHostSettings().FindImageFolder(await engine.GetInfoAsync(ct));
@@ -65,8 +70,12 @@ internal sealed partial class ImageGarbageCollector(
         var spare =
             wasFull && time.GetUtcNow() >= _nextRegistryCheck ? await FindSpareAsync(plan, images, containers, ct) : [];
 
-        // An image without a digest is from no registry, so this may be its only copy.
-        foreach (var image in plan.ToRemove.Concat(spare).OrderBy(image => image.RepoDigests.Count == 0))
+        if (plan.ToRemove.Count + spare.Count == 0)
+            return;
+
+        // This may be the only copy of an image from no registry.
+        var fromRegistries = await ListFromRegistriesAsync(ct);
+        foreach (var image in plan.ToRemove.Concat(spare).OrderBy(image => !fromRegistries.Contains(image.Id)))
         {
             await RemoveAsync(image, ct);
 
@@ -83,6 +92,7 @@ internal sealed partial class ImageGarbageCollector(
         if (_keep is not { } keep)
             return [];
 
+        await KeepRetainedAsync(keep, ct);
         var images = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
         var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
         var plan = ImageGarbageCollectionPlan.Create(
@@ -101,9 +111,8 @@ internal sealed partial class ImageGarbageCollector(
             if (isDryRun || await RemoveAsync(image, ct))
                 pruned.Add(
                     new PrunedImage(
-                        ImageGarbageCollectionPlan.WithoutPlaceholders(image.RepoTags) is [var tag, ..]
-                            ? tag
-                            : image.Id,
+                        ImageGarbageCollectionPlan.WithoutPlaceholders(image.RepoTags).MinBy(KeptImageName.Is)
+                            ?? image.Id,
                         image.Size
                     )
                 );
@@ -128,6 +137,28 @@ internal sealed partial class ImageGarbageCollector(
         }
     }
 
+    /// <summary>Tags the images from no registry that a revision can return to, also if no task has run them here.</summary>
+    private async Task KeepRetainedAsync(IReadOnlyList<string> keep, CancellationToken ct)
+    {
+        var ids = keep.Where(ImageReferenceParser.IsId).ToHashSet();
+        foreach (var image in ids.Count == 0 ? [] : await catalog.ListAsync(ct))
+        {
+            var described = catalog.Describe(image);
+            var untagged = ((string[])[image.Id, described.Identity]).Except(
+                image.RepoTags.Select(KeptImageName.FindId)
+            );
+            if (described.Digests is [] && untagged.FirstOrDefault(id => ids.Contains(id!)) is { } id)
+                await catalog.KeepAsync(image, id, owner: null, ct);
+        }
+    }
+
+    private async Task<HashSet<string>> ListFromRegistriesAsync(CancellationToken ct) =>
+        [
+            .. (await catalog.ListAsync(ct))
+                .Where(image => catalog.Describe(image).Digests is not [])
+                .Select(image => image.Id),
+        ];
+
     private bool IsDiskFull() => diskUsedShare(_engineFolder) > FullShare;
 
     private List<string> GetNeededImages() => [.. (_keep ?? []).Except(_spare)];
@@ -142,7 +173,7 @@ internal sealed partial class ImageGarbageCollector(
     {
         var spare = ImageGarbageCollectionPlan
             .Create(pulled.All, images, containers, GetNeededImages(), isDiskFull: true, time.GetUtcNow())
-            .ToRemove.IntersectBy(plan.Used, image => image.Id)
+            .ToRemove.IntersectBy(plan.Used.Intersect(await ListFromRegistriesAsync(ct)), image => image.Id)
             .ToList();
         var canPull = await Task.WhenAll(spare.Select(image => registries.CanPullAsync(image, images, containers, ct)));
         if (canPull.Contains(false))
@@ -155,7 +186,7 @@ internal sealed partial class ImageGarbageCollector(
     {
         // A deploy may have referred to the image since the plan was made. If one does so during this call, its task
         // pulls the image again.
-        var retained = GetNeededImages().Select(ImageReferenceParser.ToFamiliarName).ToHashSet();
+        var retained = ImageGarbageCollectionPlan.Normalize(GetNeededImages());
         if (ImageGarbageCollectionPlan.IsRetained(image, retained))
             return false;
         try

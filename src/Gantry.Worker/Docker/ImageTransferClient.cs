@@ -1,45 +1,35 @@
-using System.Collections.Concurrent;
 using Gantry.Model.Ids;
 using Gantry.Model.Images;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Wire;
+using Gantry.Wire.Images;
 using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Docker;
 
 /// <summary>Sends images of this node's engine to others, and receives images from them.</summary>
 /// <param name="open">Opens a stream to the manager that begins with an <see cref="ImageTransferRequest"/>.</param>
-/// <param name="folder">
-/// A folder on disk, because an archive is as large as its image, and the folder for temporary files is often in
-/// memory.
-/// </param>
+/// <param name="folder">A folder on a disk, for the layers that are being transferred.</param>
 internal sealed class ImageTransferClient(
     IEngine engine,
+    NodeImageCatalog catalog,
     Func<CancellationToken, Task<Stream>> open,
     string folder,
     TimeProvider time
 )
 {
-    /// <summary>Without any data for this long, the transfer is given up and continued from another node.</summary>
-    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
-
-    // Layers never change, and asking for all images takes an engine call each.
-    private readonly ConcurrentDictionary<string, IReadOnlyList<string>> _layers = new();
-
     private readonly Dictionary<string, Task> _receiving = [];
-    private readonly SharedImageArchives _archives = new(engine.Images.SaveAsync, folder);
+    private readonly SavedImages _saved = new(engine.Images.SaveAsync, folder);
+
+    public NodeImageCatalog Catalog => catalog;
 
     /// <summary>Gets an image from another node, from the next one if that fails, or from the cluster's registry.</summary>
-    /// <param name="image">The image reference or ID.</param>
-    /// <param name="name">
-    /// The tag to give the image on this node, unless another image has it. An image requested by ID is tagged only if
-    /// it has this tag on the source node.
-    /// </param>
     /// <param name="isOnlyIfLocal">Whether to fetch the image only if it comes from no registry.</param>
+    /// <returns>Null when the image is here; otherwise why no other node will send it.</returns>
     /// <exception cref="WorkerConnectionException">The manager or the nodes with the image cannot send it now.</exception>
-    public async Task<ImageFetchResult> FetchAsync(
-        string image,
-        string name,
+    public async Task<string?> FetchAsync(
+        ImagePullRequest request,
         bool isOnlyIfLocal,
         Action<string> progress,
         CancellationToken ct
@@ -50,37 +40,44 @@ internal sealed class ImageTransferClient(
         {
             await using var stream = await open(ct);
             await stream.WriteMessageAsync(
-                new ImageTransferRequest(image) { IsOnlyIfLocal = isOnlyIfLocal, Failed = failed },
+                new ImageTransferRequest(request.Image) { IsOnlyIfLocal = isOnlyIfLocal, Failed = failed },
                 ct
             );
             var offer = await stream.ReadMessageAsync<ImageOffer>(ct);
             if (offer.IsTemporary)
-                throw new WorkerConnectionException($"Waiting for image {name}: {offer.Problem}.");
+                throw new WorkerConnectionException($"Waiting for image {request.Container.Image}: {offer.Problem}.");
             if (offer.Problem is { } problem)
-                return new ImageFetchResult(null, problem);
+                return problem;
             try
             {
-                // Any deployer can write a name beside the id of an image of their own.
-                var isNamed =
-                    !ImageReferenceParser.IsId(image) || offer.Tags.Contains(ImageReferenceParser.ToFamiliarName(name));
-                var takesName = offer.IsFromRegistry && ClusterRegistry.Contains(name);
-                var id = await ReceiveAsync(stream, offer, isNamed ? name : null, takesName, progress, ct);
-                return new ImageFetchResult(id, null, offer.IsFromRegistry);
+                return await AcceptAsync(request, stream, offer, progress, ct);
             }
-            catch (WorkerConnectionException) when (offer.From is { } source && !failed.Contains(source))
+            catch (Exception ex)
+                when (ex is WorkerConnectionException or InvalidDataException
+                    && offer.From is { } source
+                    && !failed.Contains(source)
+                )
             {
                 failed.Add(source);
+            }
+            catch (Exception ex) when (ex is InvalidDataException or IOException)
+            {
+                throw EngineException.CreateRefused(
+                    null,
+                    new("receive the image", request.Container.Image),
+                    ex.Message
+                );
             }
         }
     }
 
-    /// <summary>Sends an image: the offer first, and the archive when it is accepted.</summary>
+    /// <summary>Sends an image: the offer first, and what the receiver lacks when it is accepted.</summary>
     public async Task SendAsync(string image, Stream stream, CancellationToken ct)
     {
         ImageDetails details;
         try
         {
-            details = await engine.Images.InspectAsync(image, ct);
+            details = await catalog.FindAsync(image, owner: null, ct) ?? await engine.Images.InspectAsync(image, ct);
         }
         catch (EngineException ex)
         {
@@ -88,49 +85,120 @@ internal sealed class ImageTransferClient(
             return;
         }
 
-        await ImageArchiveSender.SendAsync(
-            stream,
-            new ImageOffer(details.Id, details.Size, details.RootFS?.Layers ?? []) { Tags = details.RepoTags },
-            token => Task.FromResult(_archives.Open(details.Id)),
-            ct
-        );
+        var offer = new ImageOffer(details.ComputeContentId(), details.Size, details.Layers)
+        {
+            Tags = details.RepoTags,
+        };
+        SavedImages.Lease? saved = null;
+        try
+        {
+            await new ImageSender(stream).SendAsync(
+                offer,
+                token => (saved = _saved.Open(details.Id)).Image.WaitAsync(token),
+                ct
+            );
+        }
+        finally
+        {
+            if (saved is not null)
+                await saved.DisposeAsync();
+        }
     }
 
-    /// <summary>Receives the image of an offer.</summary>
-    /// <param name="name">The name to give the image on this node. Null or an ID gives it no name.</param>
-    /// <param name="takesName">Whether to assign the name even if another image has it.</param>
-    /// <returns>The image's id here.</returns>
-    /// <exception cref="WorkerConnectionException">The sender stopped before the end.</exception>
-    /// <exception cref="EngineException">The engine does not accept the image.</exception>
-    public async Task<string> ReceiveAsync(
+    /// <summary>Receives an image that a client sends to this node. It gets its name even if another image has that.</summary>
+    public async Task ReceiveAsync(NodeCommand.ReceiveImage command, Stream stream, CancellationToken ct)
+    {
+        ImageTransferResult result;
+        try
+        {
+            var offer = await stream.ReadMessageAsync<ImageOffer>(ct);
+            var before = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
+            var incoming = new IncomingImageStream(stream, command.Name ?? offer.Id, static _ => { }, time);
+            var (image, _) = await ReceiveOnceAsync(incoming, offer, command, needsConfig: false, ct);
+            var id = image.ComputeContentId();
+            await NameAsync(image, command.Name, ct);
+            await RecordAsync(image, command.Owner is null ? null : id, command.Owner, before, ct);
+            result = new ImageTransferResult(id);
+        }
+        catch (Exception ex) when (ex is EngineException or InvalidDataException or IOException)
+        {
+            result = new ImageTransferResult("", ex.Message);
+        }
+
+        await stream.WriteMessageAsync(result, ct);
+    }
+
+    /// <inheritdoc cref="FetchAsync" path="/returns"/>
+    private async Task<string?> AcceptAsync(
+        ImagePullRequest request,
         Stream stream,
         ImageOffer offer,
-        string? name,
-        bool takesName,
         Action<string> progress,
         CancellationToken ct
     )
     {
-        var id = await ReceiveOnceAsync(stream, offer, name, progress, ct);
-        if (
-            name is null
-            || ImageReferenceParser.IsId(name)
-            || ImageReferenceParser.HasDigest(name)
-            || (!takesName && await engine.Images.FindAsync(name, ct) is not null)
-        )
-            return id;
-        var tagged = ImageReferenceParser.WithTag(name);
-        var repository = ImageReferenceParser.GetRepository(tagged);
-        await engine.Images.TagAsync(id, repository, tagged[(repository.Length + 1)..], ct);
-        return id;
+        var name = request.Container.Image;
+        var source = offer.IsFromRegistry ? "the cluster's registry" : "another node";
+        var incoming = new IncomingImageStream(
+            stream,
+            name,
+            mebibytes => progress($"Pulling image {name} from {source}: {mebibytes} MiB received."),
+            time
+        );
+        var before = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
+        var id = ImageReferenceParser.GetIdOrDigest(request.Image);
+        var isVouchedFor = offer.IsFromRegistry && offer.Id != id;
+
+        // Only its configuration can prove an ID of the classic image store, so that is sent even if the image is here.
+        var needsConfig = id is not null && id != offer.Id && request.Content != offer.Id && !isVouchedFor;
+        var (image, configDigest) = await ReceiveOnceAsync(incoming, offer, new(name, request.Owner), needsConfig, ct);
+
+        // The sender may be compromised: only the image that was asked for, or one with the content that the cluster has
+        // on record, may run. The registry answers for its other IDs.
+        var content = image.ComputeContentId();
+        if (id is not null && id != content && id != configDigest && request.Content != content && !isVouchedFor)
+        {
+            await RecordAsync(image, id: null, owner: null, before, ct);
+            return $"the image that {source} sent has different content";
+        }
+
+        // Any deployer can write a name beside the ID of an image of their own.
+        var hasName =
+            !ImageReferenceParser.IsId(request.Image) || offer.Tags.Contains(ImageReferenceParser.ToFamiliarName(name));
+        var takesName = offer.IsFromRegistry && ClusterRegistry.Contains(name);
+        if (hasName && (takesName || await engine.Images.FindAsync(name, ct) is null))
+            await NameAsync(image, name, ct);
+        await RecordAsync(image, id, request.Owner, before, ct);
+        return null;
     }
 
-    // One task may need an image by its name and another by its id: the second waits, and then the image is here.
-    private async Task<string> ReceiveOnceAsync(
+    private async Task NameAsync(ImageDetails image, string? name, CancellationToken ct)
+    {
+        if (name is not null && ImageReferenceParser.GetIdOrDigest(name) is null && !KeptImageName.Is(name))
+            await engine.Images.TagAsync(image.Id, name, ct);
+    }
+
+    /// <param name="id">The ID under which the image is kept; null for none.</param>
+    private async Task RecordAsync(
+        ImageDetails image,
+        string? id,
+        ImageOwner? owner,
+        IReadOnlyList<ImageSummary> before,
+        CancellationToken ct
+    )
+    {
+        image = await engine.Images.InspectAsync(image.Id, ct);
+        catalog.RecordArrival(image, ImageOrigin.Sent, before);
+        if (id is not null)
+            await catalog.KeepAsync(image, id, owner, ct);
+    }
+
+    // One task may need an image by its name and another by its ID: the second waits, and then the image is here.
+    private async Task<ReceivedImage> ReceiveOnceAsync(
         Stream stream,
         ImageOffer offer,
-        string? name,
-        Action<string> progress,
+        NodeCommand.ReceiveImage target,
+        bool needsConfig,
         CancellationToken ct
     )
     {
@@ -139,10 +207,13 @@ internal sealed class ImageTransferClient(
             await other.WaitAsync(ct);
         try
         {
-            if (await engine.Images.FindAsync(offer.Id, ct) is null)
-                return await LoadAsync(stream, offer, name, progress, ct);
-            await stream.WriteMessageAsync(new ImageOfferResponse(offer.Layers.Count) { IsKnown = true }, ct);
-            return offer.Id;
+            var candidates = (await catalog.ListAsync(ct)).FindAll(image =>
+                !target.IsConfined || image.RepoTags.Any(target.IsOfStack)
+            );
+            if (needsConfig || candidates.Find(image => image.ComputeContentId() == offer.Id) is not { } known)
+                return await LoadAsync(stream, offer, target, candidates, ct);
+            await stream.WriteMessageAsync(new ImageOfferResponse(IsKnown: true), ct);
+            return new ReceivedImage(known, ConfigDigest: null);
         }
         finally
         {
@@ -159,56 +230,28 @@ internal sealed class ImageTransferClient(
             return _receiving.TryAdd(id, transfer) ? null : _receiving[id];
     }
 
-    private async Task<string> LoadAsync(
+    private async Task<ReceivedImage> LoadAsync(
         Stream stream,
         ImageOffer offer,
-        string? name,
-        Action<string> progress,
+        NodeCommand.ReceiveImage target,
+        List<ImageDetails> candidates,
         CancellationToken ct
     )
     {
-        await stream.WriteMessageAsync(new ImageOfferResponse(await CountKnownLayersAsync(offer.Layers, ct)), ct);
-        var archive = new IncomingImageArchive(
-            new ChunkedStreamReader(stream),
-            name ?? offer.Id,
-            offer.Bytes,
-            IdleTimeout,
-            progress,
-            time
-        )
-        {
-            Source = offer.IsFromRegistry ? "the cluster's registry" : "another node",
-        };
-        try
-        {
-            return (await engine.Images.InspectAsync(await engine.Images.LoadAsync(archive, ct), ct)).Id;
-        }
-        catch (EngineException) when (archive.Failure is { } broken)
-        {
-            throw broken;
-        }
+        var hasContainerdStore = EngineHostSettings.HasContainerdStore(await engine.GetInfoAsync(ct));
+        await using var reusable = new EngineReusableLayers(
+            _saved,
+            offer.Layers,
+            candidates,
+            target.IsEarlierVersion,
+            hasContainerdStore
+        );
+        using var receiver = new ImageReceiver(stream, reusable, folder);
+        var parts = await receiver.ReceiveAsync(ct);
+        var id = await engine.Images.LoadAsync((archive, token) => ImageArchive.WriteAsync(parts, archive, token), ct);
+        return new ReceivedImage(await engine.Images.InspectAsync(id, ct), parts.ConfigDigest);
     }
 
-    /// <summary>
-    /// Returns how many leading layers already exist in an image on this node. The engine can reuse a layer only on top
-    /// of the same parent layers.
-    /// </summary>
-    private async Task<int> CountKnownLayersAsync(IReadOnlyList<string> desired, CancellationToken ct)
-    {
-        var max = 0;
-        foreach (var image in await engine.Images.ListAsync(EngineObjectFilter.None, ct))
-        {
-            if (!_layers.TryGetValue(image.Id, out var layers))
-                _layers[image.Id] = layers = (await engine.Images.FindAsync(image.Id, ct))?.RootFS?.Layers ?? [];
-            max = Math.Max(max, layers.Zip(desired).TakeWhile(l => l.First == l.Second).Count());
-        }
-
-        return max;
-    }
+    /// <param name="ConfigDigest">Its ID in the classic image store; null if nothing was sent.</param>
+    private sealed record ReceivedImage(ImageDetails Image, string? ConfigDigest);
 }
-
-/// <summary>The result of fetching an image from another node.</summary>
-/// <param name="Id">The image's id here; null when no node has it.</param>
-/// <param name="Problem">The reason why the image was not fetched.</param>
-/// <param name="IsFromRegistry">See <see cref="ImageOffer.IsFromRegistry"/>.</param>
-internal sealed record ImageFetchResult(string? Id, string? Problem, bool IsFromRegistry = false);

@@ -1,5 +1,5 @@
-using System.Collections.Concurrent;
 using Gantry.Model.Images;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Wire;
 using Gantry.Worker.Docker.Wire;
@@ -23,11 +23,9 @@ internal sealed partial class NodeImagePuller(
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Image, PullPolicy Policy), SharedImagePull> _pulls = [];
 
-    // Images that are here under another id than on the node that decided which one runs, and those of the cluster's
-    // registry, whose digests the engine does not know.
-    private readonly ConcurrentDictionary<string, string> _own = new();
-
     public ImageTransferClient Transfers => transfers;
+
+    public NodeImageCatalog Catalog => transfers.Catalog;
 
     /// <summary>
     /// Returns the image on this node. If it is missing, it is pulled, or sent by a node that has it.
@@ -35,7 +33,7 @@ internal sealed partial class NodeImagePuller(
     /// <param name="container">The container spec, which provides the pull policy and the image name.</param>
     /// <param name="progress">Called from time to time with the pull's progress, for display.</param>
     /// <param name="content">An image of the same name and with this content is as good as the one with the id.</param>
-    /// <param name="stack">The stack whose registry login is tried before that of the cluster.</param>
+    /// <param name="owner">The registry login of its stack is tried before that of the cluster.</param>
     /// <exception cref="EngineException">The image is not on this node and cannot be pulled.</exception>
     /// <exception cref="WorkerConnectionException">The manager or a node with the image cannot send it now; try again.</exception>
     public async Task<ImageDetails> EnsureAsync(
@@ -44,7 +42,7 @@ internal sealed partial class NodeImagePuller(
         Action<string> progress,
         CancellationToken ct,
         string? content = null,
-        string? stack = null
+        ImageOwner? owner = null
     )
     {
         // An ID or a digest always means the same image: there is nothing newer to pull. source: docker/compose
@@ -53,12 +51,17 @@ internal sealed partial class NodeImagePuller(
         var present =
             (container.PullPolicy == PullPolicy.Always && !isExact) || IsClusterTag(image)
                 ? null
-                : await engine.Images.FindAsync(_own.GetValueOrDefault(image, image), ct)
-                    ?? await FindSameContentAsync(container.Image, content, ct);
-        if (present is not null && !(container.PullAfter is { } age && !isExact && IsOlder(present, age)))
-            return present;
-        await GetSharedAsync(new ImagePullRequest(image, container, content, stack), present is null, progress, ct);
-        return await engine.Images.InspectAsync(_own.GetValueOrDefault(image, image), ct);
+                : await Catalog.FindAsync(image, owner, ct) ?? await FindSameContentAsync(container.Image, content, ct);
+        if (present is null || (container.PullAfter is { } age && !isExact && IsOutdated(present, age)))
+        {
+            await GetSharedAsync(new ImagePullRequest(image, container, content, owner), present is null, progress, ct);
+            present = await Catalog.FindAsync(image, owner, ct) ?? await engine.Images.InspectAsync(image, ct);
+        }
+
+        // A newer build takes the name, and a rollback needs this one.
+        if (Catalog.Describe(present) is { Digests: [] } local && owner?.Service is not null)
+            await Catalog.KeepAsync(present, ImageReferenceParser.GetIdOrDigest(image) ?? local.Identity, owner, ct);
+        return present;
     }
 
     /// <summary>Gets the container's auxiliary images, by its pull policy.</summary>
@@ -77,7 +80,7 @@ internal sealed partial class NodeImagePuller(
                 new ContainerSpec(image) { PullPolicy = policy, PullAfter = container.PullAfter },
                 progress,
                 ct,
-                stack: stack
+                owner: new ImageOwner(stack)
             );
     }
 
@@ -88,37 +91,15 @@ internal sealed partial class NodeImagePuller(
     private async Task<ImageDetails?> FindSameContentAsync(string name, string? content, CancellationToken ct) =>
         content is not null
         && await engine.Images.FindAsync(name, ct) is { } named
-        && ImageContentHash.Compute(named) == content
+        && named.ComputeContentId() == content
             ? named
             : null;
 
-    /// <summary>Receives an image that a client sends to this node.</summary>
-    /// <param name="name">The name to give the image on this node, even if another image has that name.</param>
-    public async Task ReceiveAsync(string? name, Stream stream, CancellationToken ct)
+    private static bool IsExact(string image) => ImageReferenceParser.GetIdOrDigest(image) is not null;
+
+    private bool IsOutdated(ImageDetails present, TimeSpan age)
     {
-        ImageTransferResult result;
-        try
-        {
-            var offer = await stream.ReadMessageAsync<ImageOffer>(ct);
-            var before = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
-            var id = await transfers.ReceiveAsync(stream, offer, name, takesName: true, static _ => { }, ct);
-            RecordPull(await engine.Images.InspectAsync(id, ct), before);
-            result = new ImageTransferResult(id);
-        }
-        catch (EngineException ex)
-        {
-            result = new ImageTransferResult("", ex.Message);
-        }
-
-        await stream.WriteMessageAsync(result, ct);
-    }
-
-    private static bool IsExact(string image) =>
-        ImageReferenceParser.IsId(image) || ImageReferenceParser.HasDigest(image);
-
-    private bool IsOlder(ImageDetails present, TimeSpan age)
-    {
-        var (tagged, pulledAt) = (present.Metadata?.LastTagTime, pulled.GetPullTime(present.Id));
+        var (tagged, pulledAt) = (present.Metadata?.LastTagTime, pulled.Find(present.Id)?.PulledAt);
         var since = tagged > pulledAt || pulledAt is null ? tagged : pulledAt;
         return !(time.GetUtcNow() - since <= age);
     }
@@ -163,28 +144,25 @@ internal sealed partial class NodeImagePuller(
     private async Task GetAsync(ImagePullRequest request, bool isMissing, Action<string> progress, CancellationToken ct)
     {
         var (image, container, _, _) = request;
-        var before = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
         if (
             ImageReferenceParser.IsId(image)
             || ClusterRegistry.Contains(image)
             || container.PullPolicy is PullPolicy.Never or PullPolicy.Build
         )
         {
-            if (await FetchAsync(request, isOnlyIfLocal: false, progress, ct) is { } problem)
+            if (await transfers.FetchAsync(request, isOnlyIfLocal: false, progress, ct) is { } problem)
                 throw CreateMissingImageError(image, container, problem);
         }
         else if (!isMissing || (container.PullPolicy == PullPolicy.Always && !IsExact(image)))
         {
             await PullAsync(request, progress, ct);
         }
-        else if (await FetchAsync(request, isOnlyIfLocal: true, progress, ct) is not null)
+        else if (await transfers.FetchAsync(request, isOnlyIfLocal: true, progress, ct) is not null)
         {
             // Pull only now that no node has a local image of this name. Otherwise, anyone who registers the name in a
             // public registry could replace the local image.
             await PullOrFetchAsync(request, progress, ct);
         }
-
-        RecordPull(await engine.Images.InspectAsync(_own.GetValueOrDefault(image, image), ct), before);
     }
 
     private static EngineException CreateMissingImageError(string image, ContainerSpec container, string problem)
@@ -196,7 +174,7 @@ internal sealed partial class NodeImagePuller(
                 $"the cluster's registry cannot send it: {problem}"
             );
         var fix = ImageReferenceParser.IsId(image)
-            ? "A newer build may have replaced the image. Send it again with 'gantry image push', or push it to a registry and use its registry name in the compose file"
+            ? "Send it again with 'gantry image push', or push it to a registry and use its registry name in the compose file"
             : $"The pull_policy is '{(container.PullPolicy is PullPolicy.Never ? "never" : "build")}', so the image is not pulled from a registry";
         return EngineException.CreateRefused(
             null,
@@ -213,32 +191,9 @@ internal sealed partial class NodeImagePuller(
         }
         catch (EngineException ex) when (ex.Failure is EngineFailureReason.Refused or EngineFailureReason.PullStalled)
         {
-            if (await FetchAsync(request, isOnlyIfLocal: false, progress, ct) is not null)
+            if (await transfers.FetchAsync(request, isOnlyIfLocal: false, progress, ct) is not null)
                 throw;
         }
-    }
-
-    /// <returns>Null when the image is here; otherwise why no other node will send it.</returns>
-    private async Task<string?> FetchAsync(
-        ImagePullRequest request,
-        bool isOnlyIfLocal,
-        Action<string> progress,
-        CancellationToken ct
-    )
-    {
-        var fetched = await transfers.FetchAsync(request.Image, request.Container.Image, isOnlyIfLocal, progress, ct);
-        if (fetched.Id is not { } id || id == request.Image || !(IsExact(request.Image) || fetched.IsFromRegistry))
-            return fetched.Problem;
-
-        // Engines with another image store give the same image another id. But the sender may be compromised: only
-        // an image with the content that the cluster has on record may run in place of the one that was asked for.
-        if (
-            !fetched.IsFromRegistry
-            && ImageContentHash.Compute(await engine.Images.InspectAsync(id, ct)) != request.Content
-        )
-            return "the image that another node sent has different content";
-        _own[request.Image] = id;
-        return null;
     }
 
     private async Task PullAsync(ImagePullRequest request, Action<string> progress, CancellationToken ct)
@@ -263,6 +218,7 @@ internal sealed partial class NodeImagePuller(
         var layers = new PullProgressSummary(image);
         progress(layers.InitialText);
         LogPulling(image);
+        var before = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
         try
         {
             await foreach (var line in engine.Images.PullAsync(image, platform: null, login, ct))
@@ -276,23 +232,8 @@ internal sealed partial class NodeImagePuller(
             throw EngineException.CreatePullStalled(image, ImageReferenceParser.GetRegistryHost(image), ex);
         }
 
+        Catalog.RecordArrival(await engine.Images.InspectAsync(image, ct), ImageOrigin.Pulled, before);
         LogPulled(image);
-    }
-
-    // We own only images of which neither the image nor its names were on the node before the pull.
-    private void RecordPull(ImageDetails image, IReadOnlyList<ImageSummary> before)
-    {
-        if (before.Any(i => i.Id == image.Id) && !pulled.Has(image.Id))
-            return;
-        var foreign = before
-            .SelectMany(i => i.RepoTags.Concat(i.RepoDigests))
-            .Where(r => !pulled.HasReference(r))
-            .ToHashSet();
-        pulled.Add(
-            image.Id,
-            [.. image.RepoTags.Concat(image.RepoDigests).Where(r => !foreign.Contains(r))],
-            time.GetUtcNow()
-        );
     }
 
     [LoggerMessage(LogLevel.Information, "Pulling {Image}")]
@@ -305,5 +246,8 @@ internal sealed partial class NodeImagePuller(
 /// <summary>An image that a task needs on this node.</summary>
 /// <param name="Image">The image reference or ID.</param>
 /// <param name="Container">The container spec, which provides the pull policy and the image name.</param>
-/// <param name="Content">See <see cref="ImageContentHash"/>; null while unknown.</param>
-internal sealed record ImagePullRequest(string Image, ContainerSpec Container, string? Content, string? Stack);
+/// <param name="Content">See <see cref="NodeImage.ContentId"/>; null while unknown.</param>
+internal sealed record ImagePullRequest(string Image, ContainerSpec Container, string? Content, ImageOwner? Owner)
+{
+    public string? Stack => Owner?.Stack;
+}

@@ -7,8 +7,12 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Worker.Docker;
 
 /// <summary>Keeps the list of images on the engine, for the manager: other nodes can get them from here.</summary>
-internal sealed partial class NodeImageWatcher(IEngine engine, TimeProvider time, ILogger<NodeImageWatcher> log)
-    : BackgroundService
+internal sealed partial class NodeImageWatcher(
+    IEngine engine,
+    NodeImageCatalog catalog,
+    TimeProvider time,
+    ILogger<NodeImageWatcher> log
+) : BackgroundService
 {
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
 
@@ -76,13 +80,9 @@ internal sealed partial class NodeImageWatcher(IEngine engine, TimeProvider time
 
     private async Task ListAsync(CancellationToken ct)
     {
-        var images = (await engine.Images.ListAsync(EngineObjectFilter.None, ct))
+        var images = (await catalog.ListAsync(ct))
             .OrderBy(i => i.Id, StringComparer.Ordinal)
-            .Select(i => new NodeImage(i.Id, i.Size)
-            {
-                Tags = ImageGarbageCollectionPlan.WithoutPlaceholders(i.RepoTags),
-                Digests = ImageGarbageCollectionPlan.WithoutPlaceholders(i.RepoDigests),
-            })
+            .Select(catalog.Describe)
             .ToList();
         if (_images is { } known && JsonWithoutDefaults.AreEqual(known, images))
             return;

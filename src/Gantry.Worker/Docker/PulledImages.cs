@@ -1,6 +1,8 @@
+using Gantry.Model.Nodes;
+
 namespace Gantry.Worker.Docker;
 
-/// <summary>The images that this worker pulled. Image collection may remove only these.</summary>
+/// <summary>The images that this worker pulled, received or tagged. Image collection may remove only these.</summary>
 /// <param name="onChanged">Called with the full list after each change, to store it in the worker's memory.</param>
 internal sealed class PulledImages(IReadOnlyList<PulledImage> stored, Action<IReadOnlyList<PulledImage>> onChanged)
 {
@@ -28,11 +30,10 @@ internal sealed class PulledImages(IReadOnlyList<PulledImage> stored, Action<IRe
             return _images.ContainsKey(id);
     }
 
-    /// <returns>Null if this worker did not pull the image.</returns>
-    public DateTimeOffset? GetPullTime(string id)
+    public PulledImage? Find(string id)
     {
         lock (_lock)
-            return _images.GetValueOrDefault(id)?.PulledAt;
+            return _images.GetValueOrDefault(id);
     }
 
     public bool HasReference(string reference)
@@ -42,7 +43,12 @@ internal sealed class PulledImages(IReadOnlyList<PulledImage> stored, Action<IRe
     }
 
     /// <summary>Adds an image. A reference belongs to one image only, so it is removed from the previous one.</summary>
-    public void Add(string id, IReadOnlyList<string> references, DateTimeOffset now) =>
+    public void Add(
+        string id,
+        IReadOnlyList<string> references,
+        DateTimeOffset now,
+        ImageOrigin origin = ImageOrigin.Pulled
+    ) =>
         Change(() =>
         {
             foreach (
@@ -50,7 +56,7 @@ internal sealed class PulledImages(IReadOnlyList<PulledImage> stored, Action<IRe
             )
                 _images[other.Id] = other with { References = [.. other.References.Except(references)] };
             var known = _images.GetValueOrDefault(id)?.References ?? [];
-            _images[id] = new PulledImage(id, [.. known.Union(references)], now, PulledAt: now);
+            _images[id] = new PulledImage(id, [.. known.Union(references)], now, PulledAt: now, origin);
         });
 
     public void Use(IReadOnlyCollection<string> ids, DateTimeOffset now)
@@ -72,16 +78,18 @@ internal sealed class PulledImages(IReadOnlyList<PulledImage> stored, Action<IRe
     }
 }
 
-/// <summary>An image that this worker pulled, and that was not on the node before.</summary>
+/// <summary>An image that this worker put on the node, or gave a tag to keep it.</summary>
 /// <param name="Id"><c>sha256:…</c>.</param>
 /// <param name="References">
 /// The references by which the image was pulled. We remove only these, not other tags of the image.
 /// </param>
 /// <param name="LastUsed">When the image was last seen in use by a container or a kept revision.</param>
 /// <param name="PulledAt">Null when the image was pulled by a release that did not record the time.</param>
+/// <param name="Origin">Null when the image was pulled or received by a release that did not record which.</param>
 internal sealed record PulledImage(
     string Id,
     IReadOnlyList<string> References,
     DateTimeOffset LastUsed,
-    DateTimeOffset? PulledAt = null
+    DateTimeOffset? PulledAt = null,
+    ImageOrigin? Origin = null
 );

@@ -1,3 +1,4 @@
+using Gantry.Model.Images;
 using Gantry.Model.Services;
 using Gantry.Model.Threading;
 using Gantry.Wire;
@@ -25,7 +26,8 @@ internal sealed class RegistryImageCheck(
         CancellationToken ct
     )
     {
-        if (ImageGarbageCollectionPlan.WithoutPlaceholders(image.RepoDigests) is not [var digest, ..])
+        var digests = ImageGarbageCollectionPlan.WithoutPlaceholders(image.RepoDigests);
+        if (digests.FirstOrDefault(name => !KeptImageName.Is(name)) is not { } digest)
             return false;
 
         var host = ImageReferenceParser.GetRegistryHost(digest);

@@ -1,4 +1,5 @@
 using Gantry.Model.Api;
+using Gantry.Model.Images;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Stacks;
 using Gantry.Wire;
@@ -24,7 +25,9 @@ internal sealed class ImageCommands(TaskRunnerContext context, ImageGarbageColle
             (prune, call) => collector.PruneAsync(prune.IsDryRun, call.Aborted)
         );
         table.AddStream<SendImage>((send, stream, ct) => context.Images.Transfers.SendAsync(send.Image, stream, ct));
-        table.AddStream<ReceiveImage>((receive, stream, ct) => context.Images.ReceiveAsync(receive.Name, stream, ct));
+        table.AddStream<ReceiveImage>(
+            (receive, stream, ct) => context.Images.Transfers.ReceiveAsync(receive, stream, ct)
+        );
     }
 
     private async Task PrepareAsync(AssignedTask task, CancellationToken ct) =>
@@ -34,7 +37,7 @@ internal sealed class ImageCommands(TaskRunnerContext context, ImageGarbageColle
             progress: _ => { },
             ct,
             task.ImageContent,
-            task.Stack
+            new ImageOwner(task.Stack, task.Service)
         );
 
     private async Task CheckLoginAsync(RegistryLogin login, CancellationToken ct)

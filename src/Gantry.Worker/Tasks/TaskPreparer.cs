@@ -105,7 +105,7 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
             progress,
             ct,
             task.ImageContent,
-            task.Stack
+            new ImageOwner(task.Stack, task.Service)
         );
         await context.Images.EnsureAuxiliaryAsync(task.Container, task.Stack, progress, ct);
         Failpoint.Hit("worker.before-create");
@@ -176,7 +176,7 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
             );
             return new PreparedContainer(id, GetImageIdentity(task.Image, image), warnings, lease)
             {
-                ImageContent = ImageContentHash.Compute(image),
+                ImageContent = image.ComputeContentId(),
             };
         }
         catch
@@ -201,18 +201,22 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
         return image.RepoDigests.Contains(ImageReferenceParser.ToFamiliarName(task.Image)) ? task.Image : image.Id;
     }
 
-    private static string GetImageIdentity(string reference, ImageDetails image)
+    private string GetImageIdentity(string reference, ImageDetails image)
     {
-        // The engine does not know the digests of the cluster's registry, and the ID differs between platforms.
-        if (ClusterRegistry.Contains(reference) && ImageReferenceParser.GetDigest(reference) is { } digest)
-            return ImageReferenceParser.WithDigest(reference, digest);
-        var name = ImageReferenceParser.GetRepository(reference);
-        return image.RepoDigests.FirstOrDefault(d => ImageReferenceParser.GetRepository(d) == name) ?? image.Id;
+        // The engine may know the image by another ID, and knows no digest of the cluster's registry.
+        if (ImageReferenceParser.IsId(reference))
+            return reference;
+        var digests = ImageReferenceParser.HasDigest(reference)
+            ? [reference]
+            : context.Images.Catalog.Describe(image).Digests;
+        return digests.FirstOrDefault(digest => ImageReferenceParser.HaveSameRepository(digest, reference)) is { } own
+            ? ImageReferenceParser.WithDigest(reference, ImageReferenceParser.GetDigest(own)!)
+            : image.ComputeContentId();
     }
 }
 
 /// <summary>The container that was created for a task.</summary>
-/// <param name="ImageIdentity">Digest, or the image id if the image came from no registry.</param>
+/// <param name="ImageIdentity">Digest, or the content ID if the image came from no registry.</param>
 /// <param name="Warnings">The engine's warnings about settings that it accepted but ignores; empty if the container
 /// already existed.</param>
 /// <param name="Turn">The start turn in which the container was created, and which also covers its start.</param>

@@ -1,7 +1,5 @@
 using System.Net;
-using Gantry.Host.Streams;
 using Gantry.Testing.Docker;
-using Gantry.Wire;
 using Gantry.Worker.Docker;
 
 namespace Gantry.EngineTests.Docker;
@@ -45,54 +43,6 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
         finally
         {
             await Images.RemoveAsync($"{repository}:v1", force: true, CancellationToken.None);
-        }
-    }
-
-    /// <summary>
-    /// Engines before 25, and those with containerd's store, name the layers in an archive after something else: all
-    /// are sent.
-    /// </summary>
-    [Fact]
-    public async Task Another_node_is_sent_only_the_layers_that_it_lacks()
-    {
-        var transfers = new ImageTransferClient(
-            local.Engine,
-            _ => throw new InvalidOperationException("Nothing is asked for."),
-            Path.GetTempPath(),
-            TimeProvider.System
-        );
-        var image = await Images.InspectAsync(LocalEngine.Busybox, Ct);
-
-        // Offer an unknown image that is based on a local one.
-        var (sender, receiver) = DuplexStream.CreatePair();
-        var receiving = transfers.ReceiveAsync(
-            receiver,
-            new ImageOffer($"sha256:{new string('1', 64)}", 1, [.. image.RootFS!.Layers!, "sha256:2"]),
-            name: null,
-            takesName: false,
-            _ => { },
-            Ct
-        );
-        var known = (await sender.ReadMessageAsync<ImageOfferResponse>(Ct)).KnownLayers;
-        await sender.DisposeAsync();
-        await Assert.ThrowsAnyAsync<Exception>(() => receiving);
-        Assert.Equal(image.RootFS.Layers!.Count, known);
-
-        var (whole, rest) = (await BytesAsync(0), await BytesAsync(known));
-        Assert.Equal(local.NamesLayersByDigest, rest < whole / 10);
-
-        async Task<long> BytesAsync(int knownLayers)
-        {
-            var (from, to) = DuplexStream.CreatePair();
-            var sending = transfers.SendAsync(image.Id, from, Ct);
-            await to.ReadMessageAsync<ImageOffer>(Ct);
-            await to.WriteMessageAsync(new ImageOfferResponse(knownLayers), Ct);
-            var archive = new ChunkedStreamReader(to);
-            var (buffer, total) = (new byte[1 << 16], 0L);
-            while (await archive.ReadAsync(buffer, Ct) is > 0 and var read)
-                total += read;
-            await sending;
-            return total;
         }
     }
 
@@ -175,31 +125,11 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Loading_an_archive_imports_its_image_but_not_its_tags()
-    {
-        var repository = _scope.Name("image");
-        await using (var tar = await BusyboxTar.CreateAsync(Ct))
-            await Images.ImportAsync(tar, repository, "v1", [$"ENV OF={repository}"], Ct);
-        var id = (await Images.InspectAsync($"{repository}:v1", Ct)).Id;
-        using var archive = new MemoryStream();
-        await using (var saved = await Images.SaveAsync($"{repository}:v1", Ct))
-            await saved.CopyToAsync(archive, Ct);
-        await Images.RemoveAsync($"{repository}:v1", force: false, Ct);
-        archive.Position = 0;
-
-        var loaded = await Images.InspectAsync(await Images.LoadAsync(archive, Ct), Ct);
-        await Images.RemoveAsync(loaded.Id, force: true, Ct);
-
-        Assert.Equal(id, loaded.Id);
-        Assert.Empty(loaded.RepoTags);
-    }
-
-    [Fact]
     public async Task An_invalid_archive_is_refused()
     {
         using var text = new MemoryStream([.. Enumerable.Repeat((byte)'x', 2000)]);
 
-        var rejected = await Assert.ThrowsAsync<EngineException>(() => Images.LoadAsync(text, Ct));
+        var rejected = await Assert.ThrowsAsync<EngineException>(() => Images.LoadAsync(text.CopyToAsync, Ct));
 
         Assert.Equal(EngineFailureReason.Refused, rejected.Failure);
     }

@@ -21,6 +21,7 @@ public sealed class ImageGarbageCollectorTests(LocalEngine local)
         );
         using var imageCollector = new ImageGarbageCollector(
             local.Engine,
+            worker.Node.Images.Catalog,
             worker.Pulled,
             new RegistryImageCheck(
                 local.Engine,
@@ -61,6 +62,7 @@ public sealed class ImageGarbageCollectorTests(LocalEngine local)
         );
         using var imageCollector = new ImageGarbageCollector(
             local.Engine,
+            worker.Node.Images.Catalog,
             worker.Pulled,
             new RegistryImageCheck(
                 local.Engine,

@@ -40,7 +40,13 @@ internal sealed class RealWorker : IAsyncDisposable
         var images = new NodeImagePuller(
             engine,
             loginFor ?? ((_, _, _) => Task.FromResult<EngineRegistryAuth?>(null)),
-            new ImageTransferClient(engine, NoImageSource.OpenAsync, Path.GetTempPath(), TimeProvider.System),
+            new ImageTransferClient(
+                engine,
+                new NodeImageCatalog(engine, Pulled, TimeProvider.System),
+                NoImageSource.OpenAsync,
+                Path.GetTempPath(),
+                TimeProvider.System
+            ),
             Pulled,
             TimeProvider.System,
             NullLogger<NodeImagePuller>.Instance

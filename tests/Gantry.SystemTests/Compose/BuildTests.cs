@@ -110,6 +110,50 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
     }
 
     [Fact]
+    public async Task A_build_gets_the_base_that_was_just_built_and_the_values_of_the_file_and_equal_builds_run_once()
+    {
+        await using var registry = await LocalRegistry.StartAsync(Ct);
+        var published = $"{registry.Host}/base:latest";
+        await registry.PushAsync("base", "latest", Ct);
+        await WriteAsync(".env", "FROM_FILE=file\nSTORED=file\n");
+        await WriteAsync(
+            "compose.yaml",
+            $$$"""
+            x-app: &app
+              command: [sleep, "3600"]
+              stop_signal: SIGKILL
+              build:
+                context: app
+                labels: [built-for={{{_stack}}}]
+                additional_contexts: {base: "service:base"}
+                secrets: [one, two]
+                no_cache: true
+                dockerfile_inline: |
+                  FROM base
+                  RUN --mount=type=secret,id=one --mount=type=secret,id=two echo $$(cat /run/secrets/one) $$(cat /run/secrets/two) >/values
+                  RUN cat /proc/sys/kernel/random/uuid >/build
+            services:
+              base: {build: {context: app, labels: [built-for={{{_stack}}}]}, image: "{{{published}}}", pull_policy: build, scale: 0}
+              web: *app
+              worker: *app
+            secrets: {one: {environment: FROM_FILE}, two: {environment: STORED}}
+            """
+        );
+        (await RunAsync("env", "set", "-p", _stack, "STORED=stored", "--yes")).ExpectSuccess();
+
+        (await DeployAsync()).ExpectSuccess();
+
+        var containers = await Server.Cluster.GetRunningAsync(_stack, Ct);
+        var found = await Task.WhenAll(
+            containers.Select(container =>
+                HostTool.RunAsync(Ct, "docker", "exec", container.Id, "cat", "/page", "/values", "/build")
+            )
+        );
+        Assert.StartsWith("onefile stored\n", found[0], StringComparison.Ordinal);
+        Assert.Equal([found[0], found[0]], found);
+    }
+
+    [Fact]
     public async Task A_build_that_fails_deploys_nothing_and_shows_why()
     {
         await WriteComposeAsync(image: null);

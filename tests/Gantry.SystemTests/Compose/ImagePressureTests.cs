@@ -25,13 +25,20 @@ public sealed class ImagePressureTests
         var images = new NodeImagePuller(
             engine.Engine,
             (_, _, _) => Task.FromResult<EngineRegistryAuth?>(registry.Login),
-            new ImageTransferClient(engine.Engine, NoImageSource.OpenAsync, Path.GetTempPath(), TimeProvider.System),
+            new ImageTransferClient(
+                engine.Engine,
+                new NodeImageCatalog(engine.Engine, pulled, TimeProvider.System),
+                NoImageSource.OpenAsync,
+                Path.GetTempPath(),
+                TimeProvider.System
+            ),
             pulled,
             TimeProvider.System,
             NullLogger<NodeImagePuller>.Instance
         );
         using var imageCollector = new ImageGarbageCollector(
             engine.Engine,
+            images.Catalog,
             pulled,
             new RegistryImageCheck(
                 engine.Engine,

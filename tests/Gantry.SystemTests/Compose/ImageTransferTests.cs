@@ -44,7 +44,8 @@ public sealed class ImageTransferTests(SharedCluster shared) : IAsyncDisposable
         var engine = Cluster.Lab.Machines[1].Engine;
         string[] write = ["dd", "if=/dev/urandom", "of=/large", "bs=1M", "count=2"];
         await engine.RunDockerAsync(Ct, ["run", "--name", _stack, "--network", "none", "busybox:1.36", .. write]);
-        var image = (await engine.RunDockerAsync(Ct, "commit", _stack, Image)).Trim();
+        await engine.RunDockerAsync(Ct, "commit", _stack, Image);
+        var image = await IdentifyAsync(Cluster.Lab.Machines[1], Image);
         try
         {
             Assert.Contains("at most 32 Mbit/s", await SetRateAsync("32"), StringComparison.Ordinal);
@@ -97,7 +98,7 @@ public sealed class ImageTransferTests(SharedCluster shared) : IAsyncDisposable
         );
         await File.WriteAllTextAsync(ComposeFile, $"{OnePerNode}\n    build: .\n", Ct);
         await DeployAsync(laptop, "--build");
-        var second = (await laptop.Engine.RunDockerAsync(Ct, "image", "inspect", "-f", "{{.Id}}", Image)).Trim();
+        var second = await IdentifyAsync(laptop, Image);
         Assert.NotEqual(first, second);
         Assert.Equal([second, second, second], await GetRunningAsync());
     }
@@ -107,7 +108,11 @@ public sealed class ImageTransferTests(SharedCluster shared) : IAsyncDisposable
     {
         var images = new List<string>();
         foreach (var machine in Cluster.Lab.Machines.Take(3))
-            images.Add(await CommitAsync(machine, "same"));
+        {
+            await CommitAsync(machine, "same");
+            images.Add((await machine.Engine.Engine.Images.InspectAsync(Image, Ct)).Id);
+        }
+
         Assert.Equal(3, images.Distinct().Count());
 
         // One task first: its image is pinned by the time that the other nodes get theirs.
@@ -129,7 +134,7 @@ public sealed class ImageTransferTests(SharedCluster shared) : IAsyncDisposable
         );
 
         Assert.Empty(found.Where(HasFailed).Select(t => t.Observed.Message));
-        Assert.Equal(images, await GetRunningAsync());
+        Assert.Equal(images, await Task.WhenAll(Cluster.Lab.Machines.Take(3).Select(ReadRunningImageAsync)));
 
         static bool HasFailed(TaskItem task) => task.State is "failed" or "rejected";
     }
@@ -167,18 +172,19 @@ public sealed class ImageTransferTests(SharedCluster shared) : IAsyncDisposable
         Assert.Empty((await deployer.RunAsync(Ct, "image", "push", Image, "--node", node.Name)).ExpectSuccess().Errors);
         Assert.Equal(own, await NamedAsync());
 
-        async Task<string> NamedAsync() =>
-            (await node.Engine.RunDockerAsync(Ct, "image", "inspect", "-f", "{{.Id}}", Image)).Trim();
+        Task<string> NamedAsync() => IdentifyAsync(node, Image);
     }
 
-    /// <summary>Makes an image that only this machine has, and returns its id.</summary>
+    /// <summary>Makes an image that only this machine has, and returns its content ID.</summary>
     private async Task<string> CommitAsync(LabMachine machine, string label)
     {
         var container = (await machine.Engine.RunDockerAsync(Ct, "create", "busybox:1.36", "true")).Trim();
-        return (
-            await machine.Engine.RunDockerAsync(Ct, "commit", "-c", $"LABEL {_stack}={label}", container, Image)
-        ).Trim();
+        await machine.Engine.RunDockerAsync(Ct, "commit", "-c", $"LABEL {_stack}={label}", container, Image);
+        return await IdentifyAsync(machine, Image);
     }
+
+    private static async Task<string> IdentifyAsync(LabMachine machine, string image) =>
+        (await machine.Engine.Engine.Images.InspectAsync(image, Ct)).ComputeContentId();
 
     private Task<string> DeployAsync(LabMachine laptop, params string[] options) =>
         RunAsync(laptop, ["deploy", _stack, "-f", ComposeFile, "--yes", .. options]);
@@ -192,31 +198,22 @@ public sealed class ImageTransferTests(SharedCluster shared) : IAsyncDisposable
             .Output;
     }
 
-    private async Task<string[]> IdsAsync() =>
-        await Task.WhenAll(
+    private Task<string[]> IdsAsync() =>
+        Task.WhenAll(Cluster.Lab.Machines.Take(3).Select(machine => IdentifyAsync(machine, Image)));
+
+    private Task<string[]> GetRunningAsync() =>
+        Task.WhenAll(
             Cluster
                 .Lab.Machines.Take(3)
-                .Select(async m =>
-                    (await m.Engine.RunDockerAsync(Ct, "image", "inspect", "-f", "{{.Id}}", Image)).Trim()
-                )
+                .Select(async machine => await IdentifyAsync(machine, await ReadRunningImageAsync(machine)))
         );
 
-    private async Task<string[]> GetRunningAsync() =>
-        await Task.WhenAll(
-            Cluster
-                .Lab.Machines.Take(3)
-                .Select(async m =>
-                    (
-                        await m.Engine.RunDockerAsync(
-                            Ct,
-                            "inspect",
-                            "-f",
-                            "{{.Image}}",
-                            Assert.Single(m.Engine.Running(), c => c.Stack == _stack).Id
-                        )
-                    ).Trim()
-                )
-        );
+    /// <returns>The engine's ID.</returns>
+    private async Task<string> ReadRunningImageAsync(LabMachine machine)
+    {
+        var container = Assert.Single(machine.Engine.Running(), c => c.Stack == _stack);
+        return (await machine.Engine.RunDockerAsync(Ct, "inspect", "-f", "{{.Image}}", container.Id)).Trim();
+    }
 
     private string OnePerNode =>
         $"""

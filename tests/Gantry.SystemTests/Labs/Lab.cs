@@ -18,7 +18,12 @@ internal sealed class Lab : IAsyncDisposable
 
     public IReadOnlyList<LabMachine> Machines { get; }
 
-    public static async Task<Lab> StartAsync(int machines, CancellationToken ct)
+    /// <param name="containerdStores">Whether each machine has containerd's image store; null for the default one.</param>
+    public static async Task<Lab> StartAsync(
+        int machines,
+        CancellationToken ct,
+        IReadOnlyList<bool>? containerdStores = null
+    )
     {
         var @switch = await LabSwitch.CreateAsync(ct);
         var folder = Directory.CreateTempSubdirectory(@switch.Name);
@@ -30,7 +35,9 @@ internal sealed class Lab : IAsyncDisposable
             var images = Path.Combine(folder.FullName, "images.tar");
             await HostTool.RunAsync(ct, "docker", "save", "-o", images, LocalEngine.Busybox);
             starting.AddRange(
-                Enumerable.Range(1, machines).Select(number => LabMachine.StartAsync(number, @switch, images, ct))
+                Enumerable
+                    .Range(1, machines)
+                    .Select(number => LabMachine.StartAsync(number, @switch, images, containerdStores?[number - 1], ct))
             );
             return new Lab(@switch, await Task.WhenAll(starting));
         }

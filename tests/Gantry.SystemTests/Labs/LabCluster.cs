@@ -34,15 +34,17 @@ internal sealed class LabCluster : IAsyncDisposable
     /// </param>
     /// <param name="variables">The environment of the server.</param>
     /// <param name="hasOwnBinaries">Gives each machine a copy of the binary, which it may replace.</param>
+    /// <param name="containerdStores">See <see cref="Lab.StartAsync"/>.</param>
     public static async Task<LabCluster> StartAsync(
         int workers,
         CancellationToken ct,
         int spares = 0,
         IReadOnlyDictionary<string, string>? variables = null,
-        bool hasOwnBinaries = false
+        bool hasOwnBinaries = false,
+        IReadOnlyList<bool>? containerdStores = null
     )
     {
-        var cluster = new LabCluster(await Lab.StartAsync(workers + 1 + spares, ct), workers + 1);
+        var cluster = new LabCluster(await Lab.StartAsync(workers + 1 + spares, ct, containerdStores), workers + 1);
         try
         {
             foreach (var machine in hasOwnBinaries ? cluster.Lab.Machines : [])

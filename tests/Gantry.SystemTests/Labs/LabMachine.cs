@@ -1,3 +1,4 @@
+using System.Globalization;
 using Gantry.SystemTests.Testing;
 
 namespace Gantry.SystemTests.Labs;
@@ -33,7 +34,13 @@ internal sealed class LabMachine : IAsyncDisposable
     public OwnEngine Engine { get; }
 
     /// <param name="images">An image archive written by <c>docker save</c>.</param>
-    public static async Task<LabMachine> StartAsync(int number, LabSwitch @switch, string images, CancellationToken ct)
+    public static async Task<LabMachine> StartAsync(
+        int number,
+        LabSwitch @switch,
+        string images,
+        bool? hasContainerdStore,
+        CancellationToken ct
+    )
     {
         var network = await HostNamespace.CreateAsync(ct);
         try
@@ -43,7 +50,7 @@ internal sealed class LabMachine : IAsyncDisposable
                 number,
                 @switch,
                 network,
-                await OwnEngine.StartAsync(ct, host: network, images: images)
+                await OwnEngine.StartAsync(ct, host: network, images: images, hasContainerdStore: hasContainerdStore)
             );
         }
         catch
@@ -59,6 +66,13 @@ internal sealed class LabMachine : IAsyncDisposable
     public Task CutAsync(CancellationToken ct) => _switch.SetAsync(Number, isUp: false, ct);
 
     public Task HealAsync(CancellationToken ct) => _switch.SetAsync(Number, isUp: true, ct);
+
+    /// <summary>Returns the bytes that the machine's network card has sent, or received.</summary>
+    public async Task<long> CountBytesAsync(bool isSent, CancellationToken ct) =>
+        long.Parse(
+            await Network.RunAsync(ct, "awk", $"$1 == \"eth0:\" {{ print ${(isSent ? 10 : 2)} }}", "/proc/net/dev"),
+            CultureInfo.InvariantCulture
+        );
 
     /// <summary>Kills the engine and its containers. Other processes keep running.</summary>
     public Task KillEngineAsync(CancellationToken ct) => Engine.KillAsync(ct);

@@ -75,6 +75,8 @@ internal sealed class OwnEngine : IAsyncDisposable
 
     private string LogPath => Path.Combine(_folder.FullName, "log");
 
+    private string ConfigPath => Path.Combine(_folder.FullName, "daemon.json");
+
     private string ExecRoot => Path.Combine(_folder.FullName, "exec");
 
     private string PidPath => Path.Combine(_folder.FullName, "pid");
@@ -87,16 +89,24 @@ internal sealed class OwnEngine : IAsyncDisposable
     /// <param name="images">
     /// An archive from <c>docker save</c>, which keeps image IDs equal across engines. If null, busybox is built.
     /// </param>
+    /// <param name="hasContainerdStore">Null for the image store of the other engines.</param>
     public static async Task<OwnEngine> StartAsync(
         CancellationToken ct,
         string? dataRoot = null,
         HostNamespace? host = null,
-        string? images = null
+        string? images = null,
+        bool? hasContainerdStore = null
     )
     {
         var engine = new OwnEngine(dataRoot, host);
         try
         {
+            if (hasContainerdStore is { } isOn)
+                await File.WriteAllTextAsync(
+                    engine.ConfigPath,
+                    $$$"""{"features": {"containerd-snapshotter": {{{(isOn ? "true" : "false")}}}}}""",
+                    ct
+                );
             if (host is null)
                 await engine.MakeBridgeAsync(ct);
             await engine.StartAgainAsync(ct);
@@ -323,6 +333,7 @@ internal sealed class OwnEngine : IAsyncDisposable
             PidPath,
             "-H",
             $"unix://{SocketPath}",
+            .. File.Exists(ConfigPath) ? (string[])["--config-file", ConfigPath] : [],
             .. _host is null
                 ? (string[])
                     [

@@ -1,6 +1,5 @@
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
+using Gantry.SystemTests.Labs;
 using Gantry.Testing;
 using Gantry.Testing.Docker;
 
@@ -17,14 +16,20 @@ internal sealed class S3Server : IDisposable
     private readonly int _port = Ports.FindFree(1)[0];
     private readonly Process _process;
     private readonly string _secret;
+    private readonly string _address;
+    private readonly IReadOnlyList<string> _enter;
 
-    private S3Server(string secret)
+    private S3Server(string secret, LabMachine? machine)
     {
+        _address = $"{machine?.Address ?? "127.0.0.1"}:{_port}";
+        _enter = machine?.Network.EnterNetwork ?? [];
         _secret = secret;
         Directory.CreateDirectory(Path.Combine(_folder.FullName, Bucket));
         var start = new ProcessStartInfo(
-            "rclone",
+            "env",
             [
+                .. _enter,
+                "rclone",
                 "serve",
                 "s3",
                 "--config",
@@ -34,7 +39,7 @@ internal sealed class S3Server : IDisposable
                 // Tests change the files of the bucket directly. Without any cache, rclone keeps the processor busy.
                 "--dir-cache-time=10ms",
                 "--addr",
-                $"127.0.0.1:{_port}",
+                _address,
                 _folder.FullName,
             ]
         );
@@ -47,19 +52,24 @@ internal sealed class S3Server : IDisposable
     public IReadOnlyDictionary<string, string> Variables =>
         new Dictionary<string, string>
         {
-            ["AWS_ENDPOINT_URL"] = $"http://127.0.0.1:{_port}",
+            ["AWS_ENDPOINT_URL"] = $"http://{_address}",
             ["AWS_ACCESS_KEY_ID"] = Key,
             ["AWS_SECRET_ACCESS_KEY"] = _secret,
         };
 
-    public static async Task<S3Server> StartAsync(CancellationToken ct, string secret = "secret")
+    /// <param name="machine">Null for the test host.</param>
+    public static async Task<S3Server> StartAsync(
+        CancellationToken ct,
+        string secret = "secret",
+        LabMachine? machine = null
+    )
     {
         var (_, help, _) = await HostTool.TryRunAsync(ct, "sh", "-c", "rclone serve --help");
         Assert.SkipUnless(
             help.Contains(" s3 ", StringComparison.Ordinal),
             "No S3 server: install rclone 1.65 or newer, or install micromamba and run ./dev install test."
         );
-        var server = new S3Server(secret);
+        var server = new S3Server(secret, machine);
         await Eventually.HoldsAsync(
             server.ListensAsync,
             Eventually.WaitTimeout,
@@ -86,15 +96,7 @@ internal sealed class S3Server : IDisposable
 
     private async Task<bool> ListensAsync(CancellationToken ct)
     {
-        using var caller = new TcpClient();
-        try
-        {
-            await caller.ConnectAsync(IPAddress.Loopback, _port, ct);
-            return true;
-        }
-        catch (SocketException)
-        {
-            return false;
-        }
+        var (code, _, _) = await HostTool.TryRunAsync(ct, [.. _enter, "curl", "-s", "-m", "5", _address]);
+        return code == 0;
     }
 }

@@ -21,12 +21,6 @@ public sealed class LocalEngine : IAsyncLifetime
     /// </summary>
     internal bool HasContainerdStore { get; private set; }
 
-    /// <summary>
-    /// From Docker 25 on, <c>docker save</c> names each layer after its digest; with containerd's store, after that of
-    /// its compressed form.
-    /// </summary>
-    internal bool NamesLayersByDigest { get; private set; }
-
     public async ValueTask InitializeAsync()
     {
         Address = EngineAddress.From(flag: null, Environment.GetEnvironmentVariable("DOCKER_HOST"));
@@ -36,9 +30,6 @@ public sealed class LocalEngine : IAsyncLifetime
         try
         {
             HasContainerdStore = (await Engine.GetInfoAsync(ct)).Driver == "overlayfs";
-            NamesLayersByDigest =
-                Version.Parse((await Engine.GetVersionAsync(ct)).ApiVersion) >= new Version(1, 44)
-                && !HasContainerdStore;
         }
         catch (EngineException ex)
         {

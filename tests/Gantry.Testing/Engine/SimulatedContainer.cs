@@ -37,6 +37,8 @@ internal sealed class SimulatedContainer(
 
     public SimulatedImage Image => image;
 
+    public string ImageId => imageId;
+
     /// <summary>That of the create request, with later updates.</summary>
     public HostConfig HostConfig { get; set; } = body.HostConfig ?? new HostConfig();
 

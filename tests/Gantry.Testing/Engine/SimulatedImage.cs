@@ -10,6 +10,11 @@ internal sealed partial record SimulatedImage
     /// <summary>Distinguishes two versions of an image behind the same tag: it changes their ids and digests.</summary>
     public string Content { get; init; } = "";
 
+    /// <summary>The name under which it was made, if it has been tagged or loaded since. Its ID follows from that.</summary>
+    public string? FirstName { get; init; }
+
+    public DateTimeOffset? CreatedAt { get; init; }
+
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 
     /// <summary>Null runs until stopped.</summary>

@@ -1,9 +1,7 @@
 using System.Collections.Concurrent;
-using System.Formats.Tar;
 using System.Runtime.CompilerServices;
-using System.Text;
-using System.Text.Json.Nodes;
 using Gantry.Model.Services;
+using Gantry.Wire.Images;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 
@@ -48,20 +46,20 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
         lock (state.Lock)
         {
             var (reference, id, found) = Find(state, call, image);
+            var summary = ListImages().First(other => other.Id == id);
+            var config = SimulatedImageArchive.Describe(found.FirstName ?? reference, found);
             return new ImageDetails
             {
                 Id = id,
-                RepoTags = GetTags(reference),
-                RepoDigests = GetDigests(state, reference, found),
+                RepoTags = summary.RepoTags,
+                RepoDigests = summary.RepoDigests,
+                Identity = new EngineImageIdentity(summary.RepoDigests is [] ? null : [default]),
+                Created = found.CreatedAt,
                 Size = Bytes,
                 Os = "linux",
                 Architecture = "amd64",
-                Config = new ContainerConfig
-                {
-                    Volumes = found.Volumes is []
-                        ? null
-                        : found.Volumes.ToDictionary(path => path, _ => new EmptyObject()),
-                },
+                RootFS = new ImageLayers(config.Layers),
+                Config = config.Config,
             };
         }
     }
@@ -71,21 +69,7 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
         var call = new EngineCallDescription("list images");
         await state.Gate.EnterAsync(call, ct);
         lock (state.Lock)
-        {
-            return
-            [
-                .. state
-                    .LocalImages.Where(l => Matches(call, filter, l.Key))
-                    .Select(l => new ImageSummary
-                    {
-                        Id = GetId(l.Key, l.Value),
-                        RepoTags = GetTags(l.Key),
-                        RepoDigests = GetDigests(state, l.Key, l.Value),
-                        Labels = l.Value.Labels!,
-                        Size = Bytes,
-                    }),
-            ];
-        }
+            return [.. ListImages().Where(image => Matches(call, filter, image.RepoTags))];
     }
 
     public async IAsyncEnumerable<PullProgress> PullAsync(
@@ -144,10 +128,8 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
         lock (state.Lock)
         {
             var (reference, id, _) = Find(state, call, image);
-            if (
-                !force
-                && state.Containers.Find(c => ImageReferenceParser.WithTag(c.Body.Image ?? "") == reference) is { } user
-            )
+            var isLastName = state.LocalImages.Count(other => GetId(other.Key, other.Value) == id) == 1;
+            if (!force && isLastName && state.Containers.Find(c => c.ImageId == id) is { } user)
             {
                 throw SimulatedErrorFactory.Conflict(
                     call,
@@ -167,71 +149,70 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
         await state.Gate.EnterAsync(call, ct);
         lock (state.Lock)
         {
-            var (reference, _, found) = Find(state, call, image);
-            if (reference != $"{repository}:{tag}")
-                state.LocalImages[$"{repository}:{tag}"] = found;
+            var (reference, id, found) = Find(state, call, image);
+            var name = $"{repository}:{tag}";
+            if (reference == name)
+                return;
+
+            // An image stays without a name, if that was its last.
+            if (
+                state.LocalImages.Remove(name, out var replaced)
+                && !ListImages().Any(other => other.Id == GetId(name, replaced))
+            )
+                state.LocalImages[GetId(name, replaced)] = replaced with { FirstName = replaced.FirstName ?? name };
+            state.LocalImages.Remove(id);
+            state.LocalImages[name] = found with { FirstName = found.FirstName ?? reference };
+            state.Events.Publish("image", "tag", id, new Dictionary<string, string> { ["name"] = name });
         }
     }
 
-    /// <summary>Returns only what identifies the image: the behaviour of its containers cannot be sent.</summary>
     public async Task<Stream> SaveAsync(string image, CancellationToken ct)
     {
         var call = new EngineCallDescription("save image", image);
         await state.Gate.EnterAsync(call, ct);
+        (string Reference, string Id, SimulatedImage Image) found;
         lock (state.Lock)
-        {
-            var (reference, _, found) = Find(state, call, image);
-            return new MemoryStream(Encoding.UTF8.GetBytes($"{reference}\n{found.Content}"));
-        }
+            found = Find(state, call, image);
+        return await SimulatedImageArchive.SaveAsync(found.Image.FirstName ?? found.Reference, found.Image, ct);
     }
 
-    public async Task<string> LoadAsync(Stream archive, CancellationToken ct)
+    public async Task<string> LoadAsync(Func<Stream, CancellationToken, Task> write, CancellationToken ct)
     {
         var call = new EngineCallDescription("load an image");
         await state.Gate.EnterAsync(call, ct);
-        using var reader = new StreamReader(archive, Encoding.Latin1);
-        var text = await reader.ReadToEndAsync(ct);
-        if (text.StartsWith("oci-layout", StringComparison.Ordinal))
-            return await LoadLayoutAsync(Encoding.Latin1.GetBytes(text), ct);
-        if (text.Split('\n') is not [var reference, var content])
-            throw SimulatedErrorFactory.BadRequest(call, "invalid archive: does not contain a manifest.json");
+        using var archive = new MemoryStream();
+        await write(archive, ct);
+        archive.Position = 0;
+        var image = await SimulatedImageArchive.LoadAsync(archive, ct)
+            ?? throw SimulatedErrorFactory.BadRequest(call, "invalid archive: does not contain a manifest.json");
+        var id = GetId(image.FirstName!, image);
         lock (state.Lock)
         {
-            state.LocalImages[reference] = SimulatedImage.FromReference(reference)
-                ?? new SimulatedImage { Content = content };
-            state.Events.Publish("image", "load", reference, new Dictionary<string, string> { ["name"] = reference });
-        }
-
-        return reference;
-    }
-
-    /// <summary>Loads an image of the cluster's registry. It is known only by its ID, and runs until it is stopped.</summary>
-    private async Task<string> LoadLayoutAsync(byte[] archive, CancellationToken ct)
-    {
-        Dictionary<string, JsonNode?> files = [];
-        await using var tar = new TarReader(new MemoryStream(archive));
-        while (await tar.GetNextEntryAsync(copyData: false, ct) is { DataStream: { } content } entry)
-            files[entry.Name] = await JsonNode.ParseAsync(content, cancellationToken: ct);
-
-        var config = $"{files["manifest.json"]![0]!["Config"]}";
-        var id = $"sha256:{Path.GetFileName(config)}";
-        var labels = files[config]!["config"]!["Labels"]!
-            .AsObject()
-            .ToDictionary(label => label.Key, label => $"{label.Value}");
-        lock (state.Lock)
-        {
-            state.LocalImages[id] = new SimulatedImage { Labels = labels };
+            if (!ListImages().Any(other => other.Id == id))
+                state.LocalImages[id] = image;
             state.Events.Publish("image", "load", id, new Dictionary<string, string> { ["name"] = id });
         }
 
         return id;
     }
 
-    private static bool Matches(EngineCallDescription call, EngineObjectFilter filter, string reference) =>
+    private IEnumerable<ImageSummary> ListImages() =>
+        state
+            .LocalImages.GroupBy(named => GetId(named.Key, named.Value))
+            .Select(names => new ImageSummary
+            {
+                Id = names.Key,
+                RepoTags = [.. names.SelectMany(named => GetTags(named.Key))],
+                RepoDigests = [.. names.SelectMany(named => GetDigests(state, named.Key, named.Value))],
+                Labels = names.First().Value.Labels!,
+                Size = Bytes,
+            });
+
+    private static bool Matches(EngineCallDescription call, EngineObjectFilter filter, IReadOnlyList<string> tags) =>
         filter.Terms.All(term =>
             term.Key switch
             {
-                "reference" => term.Value.Contains(reference),
+                "reference" => term.Value.Intersect(tags).Any(),
                 _ => throw SimulatedErrorFactory.BadRequest(call, $"Invalid filter '{term.Key}'"),
             }
         );
@@ -259,6 +240,7 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
     // An image pulled by its digest has no other name.
     private static string GetId(string reference, SimulatedImage image)
     {
+        reference = image.FirstName ?? reference;
         if (ImageReferenceParser.IsId(reference))
             return reference;
         if (ImageReferenceParser.GetDigest(reference) is { } digest)
@@ -278,9 +260,12 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
         string reference,
         SimulatedImage image
     ) =>
-        ImageReferenceParser.HasDigest(reference)
-        || state.RemoteImages.ContainsKey(reference)
-        || SimulatedImage.FromReference(reference) is not null
+        image.FirstName is null
+        && (
+            ImageReferenceParser.HasDigest(reference)
+            || state.RemoteImages.ContainsKey(reference)
+            || SimulatedImage.FromReference(reference) is not null
+        )
             ? [ImageReferenceParser.WithDigest(reference, GetId(reference, image))]
             : [];
 }

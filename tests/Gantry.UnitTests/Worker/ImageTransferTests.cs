@@ -1,10 +1,12 @@
-using System.Formats.Tar;
-using System.IO.Pipelines;
+using Gantry.Host.Files;
 using Gantry.Host.Streams;
 using Gantry.Model.Ids;
+using Gantry.Model.Images;
 using Gantry.Model.Services;
+using Gantry.Testing.Docker;
 using Gantry.Testing.Engine;
 using Gantry.Wire;
+using Gantry.Wire.Images;
 using Gantry.Worker.Docker;
 
 namespace Gantry.UnitTests.Worker;
@@ -73,6 +75,7 @@ public sealed class ImageTransferTests : IAsyncDisposable
         _other.Engine.AddLocalImage(Image, new SimulatedImage());
         var details = await _other.Engine.Images.InspectAsync(Image, Ct);
         var (requested, sent) = (0, 0);
+        using var spool = new SpoolFile(Path.GetTempPath());
         var bothAsked = new TaskCompletionSource();
         _worker.ImageStreams = _ =>
             Task.FromResult(
@@ -81,9 +84,8 @@ public sealed class ImageTransferTests : IAsyncDisposable
                     {
                         if (Interlocked.Increment(ref requested) == 2)
                             bothAsked.SetResult();
-                        await ImageArchiveSender.SendAsync(
-                            stream,
-                            new ImageOffer(details.Id, details.Size, []),
+                        await new ImageSender(stream).SendAsync(
+                            new ImageOffer(details.ComputeContentId(), details.Size, []),
                             SaveAsync,
                             Ct
                         );
@@ -93,16 +95,16 @@ public sealed class ImageTransferTests : IAsyncDisposable
 
         await Task.WhenAll(
             _worker.Node.Images.EnsureAsync(Image, new ContainerSpec(Image), _ => { }, Ct),
-            _worker.Node.Images.EnsureAsync(details.Id, new ContainerSpec(Image), _ => { }, Ct)
+            _worker.Node.Images.EnsureAsync(details.ComputeContentId(), new ContainerSpec(Image), _ => { }, Ct)
         );
 
         Assert.Equal((2, 1), (requested, sent));
 
-        async Task<Stream> SaveAsync(CancellationToken ct)
+        async Task<ImageParts> SaveAsync(CancellationToken ct)
         {
             Interlocked.Increment(ref sent);
             await bothAsked.Task;
-            return await _other.Engine.Images.SaveAsync(details.Id, ct);
+            return await ImageArchive.ReadAsync(await _other.Engine.Images.SaveAsync(details.Id, ct), spool, ct);
         }
     }
 
@@ -111,88 +113,98 @@ public sealed class ImageTransferTests : IAsyncDisposable
     {
         _other.Engine.AddLocalImage(Image, new SimulatedImage());
         var (client, node) = DuplexStream.CreatePair();
-        var receiving = _worker.Node.Images.ReceiveAsync(Image, node, Ct);
+        var receiving = _worker.Node.Images.Transfers.ReceiveAsync(new(Image), node, Ct);
 
         await _other.Node.Images.Transfers.SendAsync(Image, client, Ct);
         var result = await client.ReadMessageAsync<ImageTransferResult>(Ct);
         await receiving;
 
-        Assert.True(_worker.Pulled.Has(result.Id));
+        var image = await _worker.Engine.Images.InspectAsync(Image, Ct);
+        Assert.Equal(image.ComputeContentId(), result.Id);
+        Assert.True(_worker.Pulled.Has(image.Id));
+    }
+
+    [Theory]
+    [InlineData("shop", true, true)]
+    [InlineData("blog", false, true)]
+    [InlineData("blog", true, false)]
+    public async Task A_deployer_of_single_stacks_uses_and_learns_of_no_image_of_another_stack(
+        string stack,
+        bool isConfined,
+        bool isSpared
+    )
+    {
+        var random = new Random(1);
+        var files = TestImage.CreateFiles(random, count: 20, maxBytes: 40_000);
+        var (lower, upper) = (TestImage.CreateBytes(random, 50_000), TestImage.CreateLayer(files));
+        var first = TestImage.Create([lower, upper]);
+        await PushAsync(first, new(null, new ImageOwner("shop", "web")));
+        var command = new NodeCommand.ReceiveImage(null, new ImageOwner(stack, "web"), isConfined);
+        files["new"] = [1];
+
+        var sent = await PushAsync(TestImage.Create([lower, TestImage.CreateLayer(files)]), command);
+        var again = await PushAsync(first, command with { Owner = new ImageOwner(isSpared ? stack : "third") });
+
+        Assert.InRange(sent, isSpared ? 1 : lower.Length + (upper.Length * 9 / 10), isSpared ? 2_000 : int.MaxValue);
+        Assert.Equal(isSpared, again == 0);
     }
 
     [Fact]
-    public async Task An_image_transfer_starts_before_the_engine_finishes_saving_it()
+    public async Task No_client_can_set_a_tag_by_which_the_node_finds_pinned_images()
     {
-        var (sender, receiver) = DuplexStream.CreatePair();
-        var archive = new Pipe();
-        var sending = ImageArchiveSender.SendAsync(
-            sender,
-            new ImageOffer("sha256:1", 100, []),
-            _ => Task.FromResult(archive.Reader.AsStream()),
-            Ct
+        var pinned = $"sha256:{new string('1', 64)}";
+
+        await PushAsync(
+            TestImage.Create([
+                [1],
+            ]),
+            new(KeptImageName.Format(new("shop", "web"), pinned))
         );
-        await receiver.ReadMessageAsync<ImageOffer>(Ct);
-        await receiver.WriteMessageAsync(new ImageOfferResponse(0), Ct);
 
-        await archive.Writer.WriteAsync(new byte[10], Ct);
-        var first = new byte[10];
-        await new ChunkedStreamReader(receiver).ReadExactlyAsync(first, Ct);
-
-        Assert.False(sending.IsCompleted);
-        await archive.Writer.CompleteAsync();
-        await sending;
+        Assert.Null(await _worker.Node.Images.Catalog.FindAsync(pinned, new("shop", "web"), Ct));
     }
 
     [Fact]
     public async Task Concurrent_transfers_of_an_image_share_one_engine_save()
     {
-        var saved = new List<Pipe>();
-        var archives = new SharedImageArchives(
-            (_, _) =>
+        var saves = 0;
+        var images = new SavedImages(
+            (_, ct) =>
             {
-                saved.Add(new Pipe());
-                return Task.FromResult(saved[^1].Reader.AsStream());
+                Interlocked.Increment(ref saves);
+                return SimulatedImageArchive.SaveAsync(Image, new SimulatedImage(), ct);
             },
             Path.GetTempPath()
         );
         await using (
-            Stream one = archives.Open(Image),
-                other = archives.Open(Image)
+            SavedImages.Lease one = images.Open(Image),
+                other = images.Open(Image)
         )
-        {
-            var first = one.ReadAtLeastAsync(new byte[3], 3, cancellationToken: Ct);
-            await WorkerNode.WaitUntilAsync(() => saved.Count == 1);
-            await saved[0].Writer.WriteAsync("abc"u8.ToArray(), Ct);
-            Assert.Equal(3, await first);
-            await saved[0].Writer.WriteAsync("def"u8.ToArray(), Ct);
-            await saved[0].Writer.CompleteAsync();
+            Assert.Same(await one.Image, await other.Image);
+        Assert.Equal(1, saves);
 
-            Assert.Equal("def", await new StreamReader(one).ReadToEndAsync(Ct));
-            Assert.Equal("abcdef", await new StreamReader(other).ReadToEndAsync(Ct));
-            Assert.Single(saved);
-        }
-
-        await using var later = archives.Open(Image);
-        await WorkerNode.WaitUntilAsync(() => saved.Count == 2);
+        await using var later = images.Open(Image);
+        await later.Image;
+        Assert.Equal(2, saves);
     }
 
     [Fact]
     public async Task An_image_that_the_engine_could_not_save_is_saved_again_for_the_next_node()
     {
         var saves = 0;
-        var archives = new SharedImageArchives(
-            (_, _) =>
+        var images = new SavedImages(
+            (_, ct) =>
                 ++saves == 1
                     ? throw new IOException("The disk is full.")
-                    : Task.FromResult<Stream>(new MemoryStream("abc"u8.ToArray())),
+                    : SimulatedImageArchive.SaveAsync(Image, new SimulatedImage(), ct),
             Path.GetTempPath()
         );
 
-        await using var first = archives.Open(Image);
-        await Assert.ThrowsAsync<IOException>(() => first.ReadAsync(new byte[1], Ct).AsTask());
-        await using var second = archives.Open(Image);
+        await using var first = images.Open(Image);
+        await Assert.ThrowsAsync<IOException>(() => first.Image);
+        await using var second = images.Open(Image);
 
-        Assert.Equal("abc", await new StreamReader(second).ReadToEndAsync(Ct));
+        Assert.Single((await second.Image).Layers);
     }
 
     /// <summary>
@@ -215,42 +227,29 @@ public sealed class ImageTransferTests : IAsyncDisposable
             new ContainerSpec("other:1"),
             _ => { },
             Ct,
-            ImageContentHash.Compute(sent)
+            sent.ComputeContentId()
         );
 
         Assert.Contains("has different content", rejected.Message, StringComparison.Ordinal);
-        Assert.Equal(ImageContentHash.Compute(sent), ImageContentHash.Compute(same));
-    }
-
-    [Fact]
-    public async Task Layers_that_the_receiver_has_are_left_out_of_the_archive()
-    {
-        using var archive = new MemoryStream();
-        await using (var writer = new TarWriter(archive, leaveOpen: true))
-        {
-            foreach (var name in (string[])["blobs/sha256/aa", "blobs/sha256/bb", "manifest.json"])
-                await writer.WriteEntryAsync(
-                    new PaxTarEntry(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(new byte[700]) },
-                    Ct
-                );
-        }
-
-        archive.Position = 0;
-        using var sent = new MemoryStream();
-        await ImageArchiveSender.CopyAsync(archive, sent, ["sha256:aa"], Ct);
-
-        sent.Position = 0;
-        var left = new List<string>();
-        await using var reader = new TarReader(sent);
-        while (await reader.GetNextEntryAsync(cancellationToken: Ct) is { } entry)
-            left.Add($"{entry.Name} {entry.Length}");
-        Assert.Equal(["blobs/sha256/bb 700", "manifest.json 700"], left);
+        Assert.Equal(sent.ComputeContentId(), same.ComputeContentId());
     }
 
     public async ValueTask DisposeAsync()
     {
         await _worker.DisposeAsync();
         await _other.DisposeAsync();
+    }
+
+    /// <returns>The bytes that were sent.</returns>
+    private async Task<long> PushAsync(ImageParts image, NodeCommand.ReceiveImage command)
+    {
+        var (client, node) = DuplexStream.CreatePair();
+        var receiving = _worker.Node.Images.Transfers.ReceiveAsync(command, node, Ct);
+        var sender = new ImageSender(client);
+        await sender.SendAsync(image.ToOffer(), _ => Task.FromResult(image), Ct);
+        Assert.Null((await client.ReadMessageAsync<ImageTransferResult>(Ct)).Problem);
+        await receiving;
+        return sender.SentBytes;
     }
 
     /// <returns>Returns the worker's end of a stream, and serves the other end with the callback.</returns>

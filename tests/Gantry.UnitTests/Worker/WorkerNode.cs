@@ -43,7 +43,13 @@ internal sealed class WorkerNode : IAsyncDisposable
         var images = new NodeImagePuller(
             Engine,
             (_, _, _) => Task.FromResult<EngineRegistryAuth?>(null),
-            new ImageTransferClient(Engine, ct => ImageStreams(ct), Path.GetTempPath(), Time),
+            new ImageTransferClient(
+                Engine,
+                new NodeImageCatalog(Engine, Pulled, Time),
+                ct => ImageStreams(ct),
+                Path.GetTempPath(),
+                Time
+            ),
             Pulled,
             Time,
             NullLogger<NodeImagePuller>.Instance

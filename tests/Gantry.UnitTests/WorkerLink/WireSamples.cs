@@ -30,7 +30,18 @@ internal static class WireSamples
 
         yield return ("Heartbeat", new Heartbeat(3, 17), Nothing);
         yield return ("HeartbeatResponse", new HeartbeatResponse("aa,bb", "it was removed", IsRefused: true), Nothing);
-        yield return ("ImageOfferResponse", new ImageOfferResponse(2) { IsKnown = true }, Nothing);
+        yield return ("ImageOfferResponse", new ImageOfferResponse(IsKnown: true), Nothing);
+        yield return ("ImageLayout", new ImageLayout([new OfferedLayer("sha256:bb", "tar", 7)]), Nothing);
+        yield return (
+            "LayerRequest",
+            new LayerRequest("sha256:bb")
+            {
+                IsDelta = true,
+                HasHashes = true,
+                RemainingBytes = 7,
+            },
+            Nothing
+        );
         yield return (
             "ImageOffer",
             new ImageOffer("sha256:aa", 50 << 20, ["sha256:bb"]) { From = node, Problem = "it has none" },

@@ -15,6 +15,8 @@ namespace Gantry.Cli.Commands.Bundles;
 /// <param name="architecture">Null for that of each local image, or of this machine's Docker.</param>
 internal sealed class BundleCreateCommand(CommandContext context, DeployRequestBuilder builder, string? architecture)
 {
+    private readonly LocalDocker _docker = new(context.Environment);
+
     public static Command Create(SharedArguments shared)
     {
         var file = new Argument<string>("FILE") { Description = "The bundle to write" };
@@ -153,17 +155,17 @@ internal sealed class BundleCreateCommand(CommandContext context, DeployRequestB
         if (local is null)
         {
             string[] platform = architecture is null ? [] : ["--platform", $"linux/{architecture}"];
-            await LocalImageUploader.RunDockerAsync(context.Environment, ["pull", .. platform, name], Stream.Null, ct);
+            await _docker.RunAsync(["pull", .. platform, name], Stream.Null, ct);
             local = await FindLocalAsync(name, ct)
                 ?? throw new CliException(ExitCode.Error, $"Image {name} is not available for {architecture}.");
         }
 
         // A name without a tag would mean all tags of its repository.
-        await LocalImageUploader.RunDockerAsync(context.Environment, ["save", local.Id], archive, ct);
+        await _docker.RunAsync(["save", local.Id], archive, ct);
     }
 
     private async Task<LocalImageDetails?> FindLocalAsync(string name, CancellationToken ct) =>
-        (await LocalImageUploader.FindAsync(context.Environment, [name], ct)).FirstOrDefault(image =>
+        (await _docker.FindAsync([name], ct)).FirstOrDefault(image =>
             architecture is null || image.Architecture == architecture
         );
 }

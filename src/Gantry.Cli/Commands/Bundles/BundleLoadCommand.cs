@@ -6,7 +6,6 @@ using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Images;
 using Gantry.Model.Services;
-using Gantry.Wire;
 
 namespace Gantry.Cli.Commands.Bundles;
 
@@ -87,13 +86,11 @@ internal sealed class BundleLoadCommand(CommandContext context, BundleFileReader
     /// <returns>The image's ID.</returns>
     private async Task<string> PushAsync(BundledImage image, string name, bool movesTag, CancellationToken ct)
     {
-        // Only the archive has the ID. No engine has an image with this one, so the archive is always sent.
-        var offer = new ImageOffer($"sha256:{new string('0', 64)}", Bytes: 0, []) { Tags = movesTag ? [name] : [] };
-        var result = await new LocalImageUploader(context.Api, context.Environment).PushAsync(
-            offer,
-            name,
-            node: null,
-            _ => Task.FromResult(bundle.OpenImage(image)),
+        await using var archive = bundle.OpenImage(image);
+        var target = new ImagePushTarget(name) { MovesTag = movesTag };
+        var result = await new ImagePusher(context.Api, context.Printer, context.IsQuiet).PushAsync(
+            archive,
+            target,
             ct
         );
         if (result.Warning is { } warning)

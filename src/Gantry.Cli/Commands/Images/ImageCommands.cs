@@ -86,7 +86,7 @@ internal static class ImageCommands
             Arity = ArgumentArity.OneOrMore,
         };
         var node = shared.CreateNodeFilter(
-            "Node that receives the images (default: the one with the most free disk space)"
+            "Node that receives the images (default: one with an earlier version, or else the one with the most free disk space)"
         );
         return new Command(
             "push",
@@ -98,19 +98,19 @@ internal static class ImageCommands
                     context.Get(images),
                     async name =>
                     {
-                        if (await LocalImageUploader.FindAsync(context.Environment, [name], ct) is not [var image, ..])
+                        if (await new LocalDocker(context.Environment).FindAsync([name], ct) is not [var image, ..])
                             throw new CliException(
                                 ExitCode.NotFound,
                                 $"Image '{name}' not found in Docker on this machine.",
                                 "List the local images with 'docker image ls'."
                             );
-                        var result = await new LocalImageUploader(context.Api, context.Environment).PushAsync(
-                            image,
-                            Model.Services.ImageReferenceParser.IsId(name) ? null : name,
-                            context.Get(node),
-                            movesTag: true,
-                            ct
-                        );
+                        var target = new ImagePushTarget(Model.Services.ImageReferenceParser.IsId(name) ? null : name)
+                        {
+                            Node = context.Get(node),
+                            MovesTag = true,
+                        };
+                        var pusher = new ImagePusher(context.Api, context.Printer, context.IsQuiet);
+                        var result = await pusher.PushAsync(image, target, ct);
                         if (result.Warning is { } warning)
                             context.Printer.WriteWarning(warning);
                         var place = result.Node is null ? "in the cluster's registry" : $"on node {result.Node}";

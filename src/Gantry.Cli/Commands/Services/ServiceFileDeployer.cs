@@ -60,7 +60,7 @@ internal sealed class ServiceFileDeployer
         };
         var resolve = context.Get(NoResolveImage) ? ImageTagResolutionMode.Never : ImageTagResolutionMode.Changed;
         var request = new DeployRequest(
-            hasNewImage ? await AddImageAsync(context, bundle, service, ct) : bundle,
+            hasNewImage ? await AddImageAsync(context, bundle, file.StackName, service, ct) : bundle,
             ResolveImage: resolve
         )
         {
@@ -87,6 +87,7 @@ internal sealed class ServiceFileDeployer
     private async Task<Bundle> AddImageAsync(
         CommandContext context,
         Bundle bundle,
+        string stack,
         ServiceSpec service,
         CancellationToken ct
     )
@@ -97,9 +98,11 @@ internal sealed class ServiceFileDeployer
             RegistryLogins = await new DockerLoginReader(context.Environment).ReadLoginsAsync([host], ct),
         };
         return !context.Get(NoResolveImage) && LocalImageUploader.MayBeLocal(service)
-            ? await new LocalImageUploader(context.Api, context.Environment).AddToAsync(
+            ? await new LocalImageUploader(context.Api, context.Printer, context.IsQuiet).AddToAsync(
                 bundle,
+                stack,
                 [service],
+                nodeArchitectures: [],
                 context.IsDryRun,
                 ct
             )

@@ -29,7 +29,7 @@ internal sealed class DeployRequestBuilder(
     private BuildResults _built = BuildResults.None;
     private bool? _overrideAnswer;
 
-    private LocalImageUploader Images => field ??= new(context.Api, context.Environment);
+    private LocalImageUploader Images => field ??= new(context.Api, context.Printer, context.IsQuiet);
 
     /// <inheritdoc cref="DeployRequest.Labels"/>
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
@@ -94,12 +94,21 @@ internal sealed class DeployRequestBuilder(
             var desired = read.Stack.Services.Where(s =>
                 gathered.Bundle.BuiltImages.ContainsKey(s.Name)
                 || (
-                    resolveImage == ImageTagResolutionMode.Changed
+                    resolveImage != ImageTagResolutionMode.Never
                     && LocalImageUploader.MayBeLocal(s)
                     && !KeepsBuiltImage(s)
                 )
             );
-            gathered = gathered with { Bundle = await Images.AddToAsync(gathered.Bundle, [.. desired], isDryRun, ct) };
+            var architectures = _inputs?.Architectures ?? [];
+            var bundle = await Images.AddToAsync(
+                gathered.Bundle,
+                read.Stack.Name,
+                [.. desired],
+                architectures,
+                isDryRun,
+                ct
+            );
+            gathered = gathered with { Bundle = bundle };
         }
 
         var name = gathered.StackName

@@ -1,6 +1,7 @@
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Output;
+using Gantry.Compose;
 using Gantry.Compose.Projects;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
@@ -79,6 +80,7 @@ internal sealed class ProjectBuilder(CommandContext context, StackSpec stack, Bu
         var builder = new ImageBuilder(context.Environment, context.IsQuiet)
         {
             NodeArchitectures = inputs?.Architectures ?? [],
+            SecretVariables = ReadSecretVariables(),
         };
         var changed = stack.Services.Select(service =>
             service.Build is { } build && change is not null ? service with { Build = change(build) } : service
@@ -92,6 +94,17 @@ internal sealed class ProjectBuilder(CommandContext context, StackSpec stack, Bu
             bundle.ProjectDirectory!,
             ct
         );
+    }
+
+    // The docker command sees neither .env nor the stored variables.
+    private Dictionary<string, string> ReadSecretVariables()
+    {
+        var sources = stack
+            .Services.SelectMany(service => service.Build?.Secrets ?? [])
+            .Select(secret => secret.Source);
+        var names = stack.Secrets.IntersectBy(sources, secret => secret.Name).Select(secret => secret.Environment);
+        var values = BundleFileClassifier.ReadVariables(bundle with { StoredVariables = inputs?.Variables }).Values;
+        return values.IntersectBy(names, variable => variable.Key).ToDictionary();
     }
 
     private async Task<Dictionary<string, string>> FindPreparedAsync(
@@ -113,7 +126,7 @@ internal sealed class ProjectBuilder(CommandContext context, StackSpec stack, Bu
                 ids[service.Name] = prepared.Id;
         }
 
-        var present = await LocalImageUploader.FindAsync(context.Environment, [.. ids.Values.Distinct()], ct);
+        var present = await new LocalDocker(context.Environment).FindAsync([.. ids.Values.Distinct()], ct);
         return ids.Where(pair => present.Any(image => image.Id == pair.Value)).ToDictionary();
     }
 

@@ -59,8 +59,11 @@ internal static class ImageItemMapper
     {
         var byTag = onNodes
             .SelectMany(onNode => onNode.Image.Tags, (onNode, tag) => (OnNode: onNode, Tag: tag))
-            .Where(tagged => !ClusterRegistry.Contains(tagged.Tag))
-            .GroupBy(tagged => (tagged.Tag, tagged.OnNode.Image.Id), tagged => tagged.OnNode)
+            .Where(tagged => !ClusterRegistry.Contains(tagged.Tag) && !KeptImageName.Is(tagged.Tag))
+            .GroupBy(
+                tagged => (tagged.Tag, tagged.OnNode.Image.ContentId ?? tagged.OnNode.Image.Id),
+                tagged => tagged.OnNode
+            )
             .OrderBy(copies => copies.Key);
         foreach (var copies in byTag)
         {
@@ -82,7 +85,6 @@ internal static class ImageItemMapper
         return WithNodes(item, onNodes.FindAll(onNode => Matches(onNode.Image, item)));
     }
 
-    // Depending on its image store, an engine uses the digest of the configuration or of the manifest as the ID.
     private static ImageItem WithRegistry(
         Snapshot state,
         ImageItem item,
@@ -91,7 +93,7 @@ internal static class ImageItemMapper
     )
     {
         var ids = state.Expand(manifest).SelectMany(m => m.GetImageIds().Append(m.Descriptor.Digest)).ToList();
-        return WithNodes(item, onNodes.FindAll(n => ids.Contains(n.Image.Id))) with
+        return WithNodes(item, onNodes.FindAll(n => ids.Exists(n.Image.Is))) with
         {
             Bytes = state.GetStoredSize(manifest),
             IsLocal = false,

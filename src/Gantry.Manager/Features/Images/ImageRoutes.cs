@@ -83,7 +83,15 @@ internal sealed class ImageRoutes(
                         "name",
                         "Name and tag that the image gets on the node. Without the role operator or the allow rule image.name it gets none, and the result has a warning."
                     ),
-                    ("node", "Node that receives the image (default: the one with the most free disk space)."),
+                    (
+                        "node",
+                        "Node that receives the image (default: one with an earlier version of it, or else the one with the most free disk space)."
+                    ),
+                    (
+                        "stack",
+                        "Stack that the image is for. A caller with roles in single stacks sends all that this stack's images lack."
+                    ),
+                    ("service", "Service that the image is for. Only what differs from its previous image is sent."),
                 ],
             },
             uploads.RunAsync

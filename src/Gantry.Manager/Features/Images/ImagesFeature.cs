@@ -17,7 +17,7 @@ internal static class ImagesFeature
         return services
             .AddSingleton<BlobReplicas>()
             .AddSingleton<PushLeases>()
-            .AddSingleton<ImageArchiveImporter>()
+            .AddSingleton<RegistryImageReceiver>()
             .AddSingleton<NodeImageImporter>()
             .AddSingleton<ImageDigestLookup>()
             .AddSingleton<ImagePruner>()

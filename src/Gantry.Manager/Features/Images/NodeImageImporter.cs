@@ -14,7 +14,7 @@ namespace Gantry.Manager.Features.Images;
 internal sealed class NodeImageImporter(
     StateStore store,
     NodeClient nodeClient,
-    ImageArchiveImporter importer,
+    RegistryImageReceiver receiver,
     TimeProvider time
 )
 {
@@ -62,11 +62,14 @@ internal sealed class NodeImageImporter(
 
     private async Task<string?> ImportAsync(Service service, string image, CancellationToken ct)
     {
+        // A task that is pinned by an ID asks no other registry, even if one has the image.
+        if (!ImageReferenceParser.IsId(image) && !store.Current.IsFromNoRegistry(image))
+            return null;
+
         // The registry serves an image by its ID or by a name of its own, not by any other name.
-        var isId = ImageReferenceParser.IsId(image);
-        var sources = ImageSourceNodeFinder.Find(store.Current, image, isOnlyIfLocal: !isId);
-        if (!isId)
-            return sources is [] ? null : $"Only nodes have {image}.";
+        if (ImageReferenceParser.GetIdOrDigest(image) is null)
+            return $"Only nodes have {image}.";
+        var sources = ImageSourceNodeFinder.Find(store.Current, image, isOnlyIfLocal: false);
 
         // Docker's containerd image store may save an image without some of its layers (moby#49473), so try each node.
         var problem = "No node that is ready has it.";
@@ -87,9 +90,21 @@ internal sealed class NodeImageImporter(
         if (offer.Problem is not null)
             return offer.Problem;
         var repository = $"{service.Stack}/{service.Name}".ToLowerInvariant();
-        var result = await importer.ReceiveAsync(node, offer, repository, tag: null, Actor.Manager, ct);
-        if (result.Problem is null && store.Current.FindRegistryImage(image) is null)
-            return $"Node {store.Current.Find(source)?.Name} has sent an archive that does not match its ID.";
-        return result.Problem;
+        var result = await receiver.ReceiveAsync(node, repository, tag: null, Actor.Manager, ct);
+        if (result.Problem is not null || store.Current.FindRegistryImage(image) is not null)
+            return result.Problem;
+
+        // The service has the ID of one engine. The sender's word is not enough for that: nodes trust the registry.
+        var revision = store.Current.FindRevision(service.Id, service.Revision);
+        if (revision?.ImageIdentity != image || revision.ImageContent != result.Id)
+            return $"Node {store.Current.Find(source)?.Name} has sent an image that does not match its ID.";
+        await store.UpdateAsync(tx => AddEngineId(tx, result.Id, ImageReferenceParser.GetIdOrDigest(image)!), ct);
+        return null;
+    }
+
+    private static void AddEngineId(Transaction tx, string contentId, string id)
+    {
+        if (tx.State.FindRegistryImage(contentId) is { } manifest)
+            tx.Put(manifest with { ContainerdIds = [.. manifest.ContainerdIds ?? [], id] });
     }
 }

@@ -26,7 +26,7 @@ internal sealed class PushManifestOperation(
         CancellationToken ct
     )
     {
-        var manifest = ManifestDocument.Parse(repository, json, contentType, time.GetUtcNow());
+        var manifest = ManifestParser.Parse(repository, json, contentType, time.GetUtcNow());
         var tag = reference is not null && ClusterRegistry.IsTag(reference) ? reference : null;
         var digests = manifest.GetBlobs().Select(blob => blob.Digest).ToList();
         leases.BeginUpload(repository);

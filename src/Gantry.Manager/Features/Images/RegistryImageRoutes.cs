@@ -5,6 +5,7 @@ using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Images;
+using Gantry.Wire.Images;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Images;
@@ -67,9 +68,9 @@ internal sealed class RegistryImageRoutes(
         var platform = new ImagePlatform("linux", http.GetQueryText("architecture") ?? "amd64");
         try
         {
-            var archive = await RegistryImageArchive.OpenAsync(state, blobs, manifest, platform, time, ct);
+            var image = await RegistryImageReader.OpenAsync(state, blobs, manifest, platform, time, ct);
             http.Response.ContentType = "application/x-tar";
-            await archive.WriteAsync(http.Response.Body, knownLayers: 0, ct);
+            await ImageArchive.WriteAsync(image, http.Response.Body, ct);
         }
         catch (RegistryException ex)
         {

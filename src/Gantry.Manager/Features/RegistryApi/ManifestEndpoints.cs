@@ -4,6 +4,7 @@ using Gantry.Manager.Features.Images;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Images;
+using Gantry.Wire.Images;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

@@ -63,7 +63,15 @@ internal sealed class DeployResolver(
             return new StackChangeOutcome.InvalidCompose(problems);
         values = await WithoutReplacedSecretsAsync(deploy.Base, values, ct);
 
-        var found = await (lookUpImages?.Invoke() ?? LookUpImagesAsync(stack, request, ct));
+        // Dry runs ask the registries too, to show what a deploy would really do.
+        var resolver = new DeployImageResolver(store.Current, stack, request);
+        var found = await (
+            lookUpImages?.Invoke()
+            ?? images.FindAsync(resolver.ListLookups(), stack.Name, request.Bundle.RegistryLogins, ct)
+        );
+        if (resolver.FindProblems(found) is [_, ..] unanswered)
+            return StackChangeOutcome.Rejected.FromProblems(unanswered);
+        request = request with { Bundle = resolver.AddImagesOfNodes(call.Caller.Access) };
         var prepared = Prepare(stack, request, condition, call.Caller) with
         {
             VariablesVersion = deploy.VariablesVersion,
@@ -127,17 +135,6 @@ internal sealed class DeployResolver(
             new(state, stack, request, rules, existing, trees),
             volumes.CompareFilesAsync
         ).ResolveAsync(ct);
-    }
-
-    // Dry runs ask the registries too, to show what a deploy would really do.
-    private Task<ImageLookupResults> LookUpImagesAsync(StackSpec stack, DeployRequest request, CancellationToken ct)
-    {
-        var names = stack
-            .Services.Where(service =>
-                ImageDigestPinner.NeedsLookup(service, request.ResolveImage, request.Bundle.BuiltImages)
-            )
-            .Select(service => service.Container.Image);
-        return images.FindAsync(names, stack.Name, request.Bundle.RegistryLogins, ct);
     }
 
     private PreparedStackDeployment Prepare(

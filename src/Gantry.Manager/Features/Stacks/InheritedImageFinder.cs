@@ -19,7 +19,9 @@ internal static class InheritedImageFinder
         return state
             .FindNewestRevision(stack)
             ?.Services.FirstOrDefault(other =>
-                other.Container.Image == image && other.Container.BuiltImage is not null && other.Build is null
+                ImageReferenceParser.AreSame(other.Container.Image, image)
+                && other.Container.BuiltImage is not null
+                && other.Build is null
             );
     }
 

@@ -1,7 +1,6 @@
-using Gantry.Manager.Changes;
+using Gantry.Manager.BlobStorage;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
-using Gantry.Model.Images;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
@@ -19,10 +18,19 @@ internal static class UploadedImageSelector
         ServiceSpec? previousSpec,
         ServiceSpec spec,
         PreparedStackDeployment request
-    ) =>
-        request.BuiltImages.GetValueOrDefault(spec.Name)
-        ?? FindNewLocalImage(state, service, previousSpec?.Container, spec, request)
-        ?? (CanKeepBuiltImage(state, previousSpec, spec, request) ? previousSpec?.Container.BuiltImage : null);
+    )
+    {
+        var running = service is null || previousSpec is null ? null : state.FindRevision(service.Id, service.Revision);
+        var previous = previousSpec?.Container.BuiltImage;
+        if (request.BuiltImages.GetValueOrDefault(spec.Name) is { } built)
+            return previous is not null && running?.Container.BuiltImage == previous && Runs(running, built)
+                ? previous
+                : built;
+
+        if (request.LocalImages.GetValueOrDefault(spec.Name) is { } local && !IsInRegistry(spec, request))
+            return Runs(running, local) ? previous : PinUnlessPulled(state, spec.Container.Image, local);
+        return CanKeepBuiltImage(previousSpec, spec, request) ? previous : null;
+    }
 
     /// <summary>
     /// For a deploy that reuses stored files, keeps their uploaded image only if the service's image name is unchanged, has not
@@ -51,64 +59,30 @@ internal static class UploadedImageSelector
             images.Where(i => same.Contains(i.Key)).ToDictionary();
     }
 
-    // An uploaded image is dropped when `build` is removed from the service, or when the deploy resolves all images
-    // again and finds the name in a registry. For operators, an image of that name on a node counts too. It does not
-    // for deployers: their uploads are stored without a name, so that image may be unrelated.
+    // An uploaded image is dropped when `build` is removed from the service, or when the deploy had to look for
+    // the name in a registry, and has found it.
     private static bool CanKeepBuiltImage(
-        Snapshot state,
         ServiceSpec? previousSpec,
         ServiceSpec spec,
         PreparedStackDeployment request
     ) =>
         (spec.Build is not null || previousSpec?.Build is null)
         && (
-            request.ResolveImage != ImageTagResolutionMode.Always
-            || request.BuildInputs.ContainsKey(spec.Name)
+            request.BuildInputs.ContainsKey(spec.Name)
             || spec.Build is { IsOnlySource: true }
-            || !(
-                IsInRegistry(spec, request)
-                || (
-                    request.Access >= AccessLevel.Operate
-                    && state.Images.Any(i => i.Find(spec.Container.Image) is not null)
-                )
-            )
+            || !IsInRegistry(spec, request)
         );
 
     private static bool IsInRegistry(ServiceSpec spec, PreparedStackDeployment request) =>
         request.Images.Digests.ContainsKey(spec.Container.Image);
 
-    /// <returns>
-    /// The ID of the client's local image if the service must be pinned to it. Null if the client has no such image, a
-    /// registry has the name, or the name already selects that image on the nodes.
-    /// </returns>
-    private static string? FindNewLocalImage(
-        Snapshot state,
-        Service? service,
-        ContainerSpec? previousContainer,
-        ServiceSpec spec,
-        PreparedStackDeployment request
-    )
-    {
-        if (request.LocalImages.GetValueOrDefault(spec.Name) is not { } localId || IsInRegistry(spec, request))
-            return null;
-        var runningImage =
-            service is null || previousContainer is null
-                ? null
-                : state.FindRevision(service.Id, service.Revision)?.ImageIdentity;
-        if (runningImage is not null)
-            return runningImage == localId ? previousContainer?.BuiltImage : localId;
-        return IsNameSufficient(state, spec.Container.Image, localId) ? null : localId;
-    }
+    // An import names the images of its containers. One that the nodes have pulled under its name is pinned by its digest.
+    private static string? PinUnlessPulled(Snapshot state, string name, string id) =>
+        state.ListCopies(name) is [_, ..] copies && copies.TrueForAll(copy => copy.Id == id && copy.Digests.Count > 0)
+            ? null
+            : id;
 
-    // A deployer's upload is stored without its name, and a deploy moves no tag in the cluster's registry, so both must
-    // be pinned by ID. An image that no node has yet occurs only in a plan, and is not pinned.
-    private static bool IsNameSufficient(Snapshot state, string name, string localId)
-    {
-        if (ClusterRegistry.Contains(name))
-            return false;
-        var idsOnNodes = state.Images.Select(i => i.Find(name)?.Id).OfType<string>().ToList();
-        return idsOnNodes.Count > 0
-            ? idsOnNodes.TrueForAll(id => id == localId)
-            : state.Images.All(i => i.Find(localId) is null);
-    }
+    // The revision may know the image by the ID of an engine. Another ID for the same content must replace no container.
+    private static bool Runs(ServiceRevision? revision, string id) =>
+        revision is not null && (revision.ImageIdentity == id || revision.ImageContent == id);
 }

@@ -1,5 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
 using System.Text.Json.Serialization;
+using Gantry.Wire.Images;
 
 namespace Gantry.Worker.Docker.Wire;
 
@@ -16,7 +18,7 @@ internal sealed record ImageDetails
         init => field = value ?? [];
     } = [];
 
-    /// <summary><c>name@sha256:…</c>; empty for an image that did not come from a registry.</summary>
+    /// <summary><c>name@sha256:…</c>. See <see cref="RegistryEvidence"/>.</summary>
     [AllowNull]
     public IReadOnlyList<string> RepoDigests
     {
@@ -40,6 +42,25 @@ internal sealed record ImageDetails
     public ImageMetadata? Metadata { get; init; }
 
     public ImageLayers? RootFS { get; init; }
+
+    /// <summary>Null if the engine cannot tell where an image came from.</summary>
+    public EngineImageIdentity? Identity { get; init; }
+
+    /// <summary>Null with the classic image store, and before API 1.48.</summary>
+    public IReadOnlyList<EngineImageManifest>? Manifests { get; init; }
+
+    /// <inheritdoc cref="ImageLayers" path="/param"/>
+    [JsonIgnore]
+    public IReadOnlyList<string> Layers => RootFS?.Layers ?? [];
+
+    /// <summary>See <see cref="ImageContentId"/>.</summary>
+    public string ComputeContentId() =>
+        ImageContentId.Compute(
+            Os,
+            Architecture,
+            Layers,
+            JsonSerializer.SerializeToElement(Config ?? new(), DockerJsonContext.Default.ContainerConfig)
+        );
 }
 
 /// <summary>The layers of an image's root file system.</summary>

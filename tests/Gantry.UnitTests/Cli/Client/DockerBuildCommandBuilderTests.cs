@@ -66,7 +66,7 @@ public sealed class DockerBuildCommandBuilderTests
             },
             {
                 new BuildSpec(".") { AdditionalContexts = new Dictionary<string, string> { ["base"] = "service:db" } },
-                "--build-context base=docker-image://shop-db -- /project"
+                "--build-context base=oci-layout:///db:latest@sha256:1 -- /project"
             },
             {
                 new BuildSpec(".") { ExtraHosts = ["a:10.0.0.1"] },
@@ -124,7 +124,10 @@ public sealed class DockerBuildCommandBuilderTests
                 new DockerBuildCommandBuilder(
                     "/project",
                     Secrets,
-                    new Dictionary<string, string> { ["db"] = "shop-db" }
+                    new Dictionary<string, string>
+                    {
+                        ["db"] = DockerBuildCommandBuilder.FormatLayoutContext("/db", "sha256:1"),
+                    }
                 ).Build(build, "shop-web")
             )
         );

@@ -1,5 +1,6 @@
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Orchestration.Reconcile.Rollouts;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Wire;
@@ -142,11 +143,43 @@ public sealed class ImagePinningTests : IAsyncLifetime
     public async Task A_deployment_warns_of_replicas_that_started_with_different_local_images()
     {
         foreach (var (slot, node) in new[] { (1, _rig.Here), (2, _rig.There) })
-            await ReportAsync(await _rig.AddTaskAsync(slot, node), $"sha256:{slot:D64}", content: $"{slot}");
+            await ReportAsync(await _rig.AddTaskAsync(slot, node), $"sha256:{slot:D64}", content: $"sha256:{slot:D64}");
 
         var warning = EngineWarningCollector.FindImageWarning(_rig.Store.Current, _rig.Service);
 
         Assert.Contains("differs from the one that new tasks get", warning, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_digest_pins_a_name_however_it_is_written()
+    {
+        var first = await _rig.AddTaskAsync(1, _rig.Here);
+
+        await ReportAsync(first, $"docker.io/library/{Digest}");
+
+        Assert.Equal($"docker.io/library/{Digest}", GetAssignment(first).Image);
+    }
+
+    /// <param name="isPulled">containerd's image store lists a digest in both cases.</param>
+    [Theory]
+    [InlineData(true, Digest)]
+    [InlineData(false, "sha256:cccc")]
+    public async Task A_revision_with_the_hash_of_one_engine_gets_the_content_ID_from_a_node(
+        bool isPulled,
+        string pinned
+    )
+    {
+        var first = await _rig.AddTaskAsync(1, _rig.Here);
+        await ReportAsync(first, Digest, content: "0123");
+        var before = GetAssignment(first);
+        var image = new NodeImage("sha256:aaaa", 1) { ContentId = "sha256:cccc", Digests = isPulled ? [Digest] : [] };
+
+        foreach (var reported in (NodeImage[])[image, image with { ContentId = "sha256:dddd" }])
+            await _rig.Store.UpdateAsync(tx => RevisionImageUpdater.Apply(tx, new(_rig.Here.Id, [reported])), Ct);
+
+        var after = GetAssignment(first);
+        Assert.Equal((pinned, "sha256:cccc"), (after.Image, after.ImageContent));
+        Assert.Equal(before.Container, after.Container);
     }
 
     private AssignedTask GetAssignment(ServiceTask task) =>

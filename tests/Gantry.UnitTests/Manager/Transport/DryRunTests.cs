@@ -14,6 +14,7 @@ using Gantry.Model.Sources;
 using Gantry.Model.Volumes;
 using Gantry.Testing;
 using Gantry.Wire;
+using Gantry.Wire.Images;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;

@@ -14,6 +14,7 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
     public ImageGarbageCollectorTests() =>
         _imageCollector = new ImageGarbageCollector(
             _worker.Engine,
+            _worker.Node.Images.Catalog,
             _worker.Pulled,
             new RegistryImageCheck(
                 _worker.Engine,

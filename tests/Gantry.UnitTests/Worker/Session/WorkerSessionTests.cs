@@ -86,6 +86,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         _watch = new EngineWatcher(_worker.Node, _worker.Tasks, _worker.Time, NullLogger<EngineWatcher>.Instance);
         _images = new ImageGarbageCollector(
             _worker.Engine,
+            _worker.Node.Images.Catalog,
             _worker.Pulled,
             new RegistryImageCheck(
                 _worker.Engine,
@@ -109,7 +110,12 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         var collector = new NodeStatusCollector(
             _worker.Node,
             _watch,
-            new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance),
+            new NodeImageWatcher(
+                _worker.Engine,
+                _worker.Node.Images.Catalog,
+                _worker.Time,
+                NullLogger<NodeImageWatcher>.Instance
+            ),
             () => _busy,
             () => [],
             () => [],

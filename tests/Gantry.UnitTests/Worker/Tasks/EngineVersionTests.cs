@@ -65,7 +65,12 @@ public sealed class EngineVersionTests : IAsyncDisposable
         var statusCollector = new NodeStatusCollector(
             _worker.Node,
             _watch,
-            new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance),
+            new NodeImageWatcher(
+                _worker.Engine,
+                _worker.Node.Images.Catalog,
+                _worker.Time,
+                NullLogger<NodeImageWatcher>.Instance
+            ),
             () => NodeResourceUsage.None,
             () => [],
             () => [],
@@ -123,7 +128,12 @@ public sealed class EngineVersionTests : IAsyncDisposable
         var statusCollector = new NodeStatusCollector(
             _worker.Node,
             _watch,
-            new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance),
+            new NodeImageWatcher(
+                _worker.Engine,
+                _worker.Node.Images.Catalog,
+                _worker.Time,
+                NullLogger<NodeImageWatcher>.Instance
+            ),
             () => NodeResourceUsage.None,
             () => [],
             () => [],

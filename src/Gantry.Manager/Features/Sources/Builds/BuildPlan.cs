@@ -52,7 +52,7 @@ internal sealed record BuildPlan(IReadOnlyDictionary<string, PlannedImage> BySer
         {
             var owner = IsBuilt(service)
                 ? service
-                : built.Find(other => other.Container.Image == service.Container.Image);
+                : built.Find(other => ImageReferenceParser.AreSame(other.Container.Image, service.Container.Image));
             if (owner is not null)
                 images[service.Name] = PlannedImage.Find(owner, hashes[owner.Name], manifests);
         }

@@ -1,7 +1,6 @@
 using System.Formats.Tar;
 using System.IO.Pipelines;
 using System.Text;
-using System.Text.Json;
 using Gantry.Compose.Projects;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
@@ -14,6 +13,7 @@ using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
+using Gantry.Wire.Images;
 
 namespace Gantry.Manager.Features.Sources.Builds;
 
@@ -33,6 +33,7 @@ internal sealed class BuilderSession(NodeClient nodeClient, ServiceTask task, lo
     private const int DiskFull = 12;
     private const int EngineEnded = 13;
 
+    private readonly Dictionary<string, string> _bases = [];
     private Dictionary<string, SecretSpec> _secrets = [];
 
     public ServiceId Job => task.ServiceId;
@@ -73,20 +74,15 @@ internal sealed class BuilderSession(NodeClient nodeClient, ServiceTask task, lo
         await ExtractAsync("true", BuilderSpec.SecretFolder, archive, ct);
     }
 
-    /// <summary>Builds an image that only other builds use.</summary>
-    /// <param name="folder">The project folder, relative to the checkout.</param>
-    public Task BuildBaseAsync(StackSpec stack, ServiceSpec service, string folder, CancellationToken ct) =>
-        RunBuildAsync(stack, service, folder, [], ct);
-
-    /// <summary>Builds an image, and exports it to the cache volume.</summary>
+    /// <summary>Builds an image, and exports it to the cache volume, where later builds find it as their base.</summary>
     /// <param name="folder">The project folder, relative to the checkout.</param>
     /// <returns>Its manifest, as JSON.</returns>
     public async Task<byte[]> BuildAsync(StackSpec stack, ServiceSpec service, string folder, CancellationToken ct)
     {
-        string[] export = ["--output", $"type=oci,tar=false,dest={ImagesFolder}"];
-        var index = await RunBuildAsync(stack, service, folder, export, ct);
-        var digest = JsonSerializer.Deserialize(index, OciJsonContext.Default.ManifestDocument)!.Manifests![0].Digest;
+        var index = await RunBuildAsync(stack, service, folder, ct);
+        var digest = ManifestDocument.FromBytes(index).Manifests![0].Digest;
         Exported.Add(digest);
+        _bases[service.Name] = DockerBuildCommandBuilder.FormatLayoutContext(ImagesFolder, digest);
 
         using var manifest = new MemoryStream();
         await ReadBlobAsync(digest, blob => blob.CopyToAsync(manifest, ct), ct);
@@ -172,16 +168,9 @@ internal sealed class BuilderSession(NodeClient nodeClient, ServiceTask task, lo
     }
 
     /// <returns>The standard output.</returns>
-    private async Task<byte[]> RunBuildAsync(
-        StackSpec stack,
-        ServiceSpec service,
-        string folder,
-        string[] options,
-        CancellationToken ct
-    )
+    private async Task<byte[]> RunBuildAsync(StackSpec stack, ServiceSpec service, string folder, CancellationToken ct)
     {
-        // The builder's engine has only the network of its container. It has no images except for the bases that were just built,
-        // so it always pulls the others.
+        // The builder's engine has only the network of its container. It has no images, so it always pulls.
         var build = service.Build! with
         {
             Network = service.Build.Network == "none" ? "none" : "host",
@@ -190,16 +179,15 @@ internal sealed class BuilderSession(NodeClient nodeClient, ServiceTask task, lo
             Provenance = "false",
             Sbom = null,
         };
-        var arguments = new DockerBuildCommandBuilder(
-            Path.Combine(FilesFolder, folder),
-            _secrets,
-            stack.Services.ToDictionary(other => other.Name, other => other.Container.Image)
-        ).Build(build, service.Container.Image);
+        var arguments = new DockerBuildCommandBuilder(Path.Combine(FilesFolder, folder), _secrets, _bases).Build(
+            build,
+            service.Container.Image
+        );
         string[] command =
         [
             .. BuilderScripts.GetCommand("build"),
             arguments[0],
-            .. options,
+            $"--output=type=oci,tar=false,dest={ImagesFolder}",
             "--progress=plain",
             $"--label={ClusterBuild.ImageLabel}={stack.Name}",
             .. arguments.Skip(1),

@@ -1,5 +1,4 @@
 using System.Text;
-using Gantry.Compose.Projects;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
@@ -39,22 +38,25 @@ internal sealed class CommitImageBuilder(
         await builder.SendSecretsAsync(values, secrets.CreateDockerConfig(stack.Name), ct);
         await builder.SendFilesAsync(files.Checkout.Root, ct);
 
-        var bases = services.SelectMany(BuildOrder.ListBases).ToHashSet();
         var folder = files.GetRelativeFolder();
         try
         {
             foreach (var service in services)
             {
-                // A base is built twice, and the second time from the cache.
-                var isBase = bases.Contains(service.Name);
-                var first = build.IsRebuild ? WithoutCache(service) : service;
-                if (isBase)
-                    await builder.BuildBaseAsync(stack, first, folder, ct);
-                if (!missing.TryGetValue(service.Name, out var hash))
-                    continue;
-
-                var manifest = await builder.BuildAsync(stack, isBase ? service : first, folder, ct);
-                await ImportAsync(builder, stack.Name, ClusterBuild.FormatTag(hash, build.Architecture), manifest, ct);
+                var manifest = await builder.BuildAsync(
+                    stack,
+                    build.IsRebuild ? WithoutCache(service) : service,
+                    folder,
+                    ct
+                );
+                if (missing.TryGetValue(service.Name, out var hash))
+                    await ImportAsync(
+                        builder,
+                        stack.Name,
+                        ClusterBuild.FormatTag(hash, build.Architecture),
+                        manifest,
+                        ct
+                    );
             }
         }
         catch (Exception ex) when (ex is BuildFailedException or RegistryException)
@@ -75,7 +77,7 @@ internal sealed class CommitImageBuilder(
     private async Task ImportAsync(BuilderSession builder, string stack, string tag, byte[] json, CancellationToken ct)
     {
         var repository = ClusterBuild.GetRepository(stack);
-        var manifest = ManifestDocument.Parse(repository, json, contentType: null, now: default);
+        var manifest = ManifestParser.Parse(repository, json, contentType: null, now: default);
         var digests = manifest.GetBlobs().Skip(1).Select(blob => blob.Digest).ToList();
         builder.Exported.UnionWith(digests);
 

@@ -37,8 +37,9 @@ internal static class EngineWarningCollector
             return null;
         var others = state
             .GetTasks(service.Id)
+            .Where(task => task.IsLive && task.Revision == service.Revision)
             .Where(task =>
-                task.IsLive && task.Revision == service.Revision && (task.Observed.ImageContent ?? pinned) != pinned
+                task.Observed.ImageContent is { } content && ImageReferenceParser.IsId(content) && content != pinned
             )
             .Select(task => state.GetNodeName(task.NodeId!.Value))
             .Distinct()

@@ -21,6 +21,7 @@ using Gantry.Testing.Cli;
 using Gantry.UnitTests.Manager.Features.Users;
 using Gantry.UnitTests.Manager.Transport;
 using Gantry.Wire;
+using Gantry.Wire.Images;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.UnitTests.Manager.Features.Images;
@@ -393,35 +394,6 @@ public sealed class RegistryTests : IAsyncLifetime
         await RemoveAsync($"{ClusterRegistry.Host}/{Web}:a");
 
         Assert.Equal("201", await CallAsync("PUT", $"/v2/{Web}/manifests/b", Manifest("shared", "own")));
-    }
-
-    [Theory]
-    [InlineData("1.41", true)]
-    [InlineData("1.42", false)]
-    public async Task A_node_whose_engine_cannot_read_zstd_is_told_so(string api, bool isRefused)
-    {
-        const string Image = $"{ClusterRegistry.Host}/{Web}:1";
-        const string Config = """{"rootfs":{"diff_ids":["sha256:aa"]}}""";
-        await UploadAsync(Config);
-        await UploadAsync("layer");
-        var manifest = JsonNode.Parse(Manifest("layer"))!;
-        manifest["config"] = JsonNode.Parse(Describe(Config));
-        manifest["layers"]![0]!["mediaType"] = "application/vnd.oci.image.layer.v1.tar+zstd";
-        Assert.Equal("201", await CallAsync("PUT", $"/v2/{Web}/manifests/1", manifest.ToJsonString()));
-        (await _rig.DeployAsync("shop", $"services:\n  web:\n    image: {Image}")).Dispose();
-        await _rig.WhenInServiceAsync("shop", 1);
-        var node = _rig.Store.Current.FindNode("n1")!;
-        await _rig.Store.UpdateAsync(
-            tx => tx.Put(node with { Facts = node.Facts with { EngineApiVersion = api } }),
-            Ct
-        );
-
-        await using var stream = await _rig
-            .App.Services.GetRequiredService<IManagerClient>()
-            .OpenImageStreamAsync(node.Id, Ct);
-        await stream.WriteMessageAsync(new ImageTransferRequest(Image), Ct);
-
-        Assert.Matches(isRefused ? "zstd" : "^$", (await stream.ReadMessageAsync<ImageOffer>(Ct)).Problem ?? "");
     }
 
     private static string Digest(string content) =>

@@ -77,29 +77,11 @@ public sealed class ResolveImageTests
     }
 
     [Fact]
-    public async Task A_failed_lookup_warns_with_the_image_and_reason_and_the_deploy_continues()
+    public async Task A_deploy_that_gets_no_answer_from_a_registry_fails()
     {
         await using var rig = await StartAsync(new NodeCommandResponse { Problem = "Connection refused." });
 
         using var response = await PutAsync(rig, Always);
-
-        var change = await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse);
-        Assert.NotNull(change.DeploymentId);
-        Assert.Equal(2, change.Warnings.Count);
-        Assert.StartsWith(
-            "Could not resolve image r.example/web:1 to a digest in its registry",
-            change.Warnings[0],
-            StringComparison.Ordinal
-        );
-        Assert.EndsWith("Connection refused.", change.Warnings[0], StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task A_failed_lookup_refuses_a_strict_deploy()
-    {
-        await using var rig = await StartAsync(new NodeCommandResponse { Problem = "Connection refused." });
-
-        using var response = await PutAsync(rig, Always with { Strict = true });
 
         Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
         Assert.Contains(
@@ -114,8 +96,8 @@ public sealed class ResolveImageTests
     [InlineData("", "n1 is unreachable")]
     [InlineData("000000057B", "n1 is unreachable")]
     [InlineData("000000017B", "n1 sent an invalid response")]
-    public async Task A_missing_truncated_or_invalid_response_causes_a_warning(string hex, string warning) =>
-        Assert.Contains(warning, await WarningAsync(hex), StringComparison.Ordinal);
+    public async Task A_missing_truncated_or_invalid_response_fails_the_deploy(string hex, string reason) =>
+        Assert.Contains(reason, await RefuseAsync(hex), StringComparison.Ordinal);
 
     [Theory]
     [InlineData(ImageTagResolutionMode.Changed)]
@@ -239,14 +221,15 @@ public sealed class ResolveImageTests
         return rig;
     }
 
-    private static async Task<string> WarningAsync(string hex)
+    private static async Task<string> RefuseAsync(string hex)
     {
         await using var rig = await ApiRig.StartAsync();
 
         rig.Worker = _ => new MemoryStream(Convert.FromHexString(hex));
 
         using var response = await PutAsync(rig, Always);
-        return (await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse)).Warnings[0];
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
+        return await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
     }
 
     private static Task<HttpResponseMessage> PutAsync(ApiRig rig, DeployRequest request, string query = "") =>

@@ -1,28 +1,18 @@
 using System.IO.Pipelines;
 using Gantry.Testing;
 using Gantry.Wire;
-using Gantry.Worker.Docker;
+using Gantry.Wire.Images;
 
-namespace Gantry.UnitTests.Worker.Docker;
+namespace Gantry.UnitTests.Wire;
 
-public sealed class IncomingImageArchiveTests
+public sealed class IncomingImageStreamTests
 {
     [Fact]
     public async Task A_sender_may_take_minutes_to_begin_but_not_to_continue()
     {
         var ct = TestContext.Current.CancellationToken;
         var (time, pipe, buffer) = (new ManualTime(), new Pipe(), new byte[1]);
-        await using var archive = new IncomingImageArchive(
-            pipe.Reader.AsStream(),
-            "db",
-            bytes: 2,
-            TimeSpan.FromSeconds(30),
-            _ => { },
-            time
-        )
-        {
-            Source = "another node",
-        };
+        await using var archive = new IncomingImageStream(pipe.Reader.AsStream(), "db", _ => { }, time);
 
         var first = archive.ReadAsync(buffer, ct).AsTask();
         time.Advance(TimeSpan.FromMinutes(2));

@@ -1,34 +1,19 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using Gantry.Model.Images;
+using Gantry.Wire.Images;
 
 namespace Gantry.Manager.BlobStorage;
 
-/// <summary>The JSON of a manifest or an index. source: OCI image specification 1.1, manifest.md and image-index.md</summary>
-internal sealed record ManifestDocument(int SchemaVersion)
+/// <summary>Reads the manifests and indexes that clients push.</summary>
+internal static class ManifestParser
 {
-    public const string OciManifest = "application/vnd.oci.image.manifest.v1+json";
-    public const string OciIndex = "application/vnd.oci.image.index.v1+json";
-    public const string OciConfig = "application/vnd.oci.image.config.v1+json";
-
-    /// <summary>The size that the distribution specification asks registries to support.</summary>
-    public const int MaxBytes = 4 << 20;
-
     /// <summary>Keeps the stored record small. Docker runs no image with more than 127 layers.</summary>
     private const int MaxDescriptors = 1_000;
 
     private const string DockerManifest = "application/vnd.docker.distribution.manifest.v2+json";
     private const string DockerIndex = "application/vnd.docker.distribution.manifest.list.v2+json";
 
-    public string? MediaType { get; init; }
-
-    public ContentDescriptor? Config { get; init; }
-
-    public IReadOnlyList<ContentDescriptor>? Layers { get; init; }
-
-    public IReadOnlyList<ContentDescriptor>? Manifests { get; init; }
-
-    /// <summary>Reads a manifest that a client has pushed.</summary>
     /// <param name="contentType">The media type of the request, for a manifest that names none.</param>
     /// <exception cref="RegistryException">It is not a manifest or an index of a supported type.</exception>
     public static RegistryManifest Parse(string repository, byte[] json, string? contentType, DateTimeOffset now)
@@ -43,27 +28,29 @@ internal sealed record ManifestDocument(int SchemaVersion)
         var manifest = new RegistryManifest(repository, descriptor, now);
         return (mediaType, document) switch
         {
-            (OciManifest or DockerManifest, { SchemaVersion: 2, Config: { } config, Manifests: null }) => manifest with
+            (
+                ManifestDocument.OciManifest
+                    or DockerManifest,
+                { SchemaVersion: 2, Config: { } config, Manifests: null }
+            ) => manifest with
             {
                 Config = config,
                 Layers = Validate(document.Layers),
             },
-            (OciIndex or DockerIndex, { SchemaVersion: 2, Config: null, Layers: null }) => manifest with
-            {
-                Manifests = Validate(document.Manifests),
-            },
+            (ManifestDocument.OciIndex or DockerIndex, { SchemaVersion: 2, Config: null, Layers: null }) =>
+                manifest with
+                {
+                    Manifests = Validate(document.Manifests),
+                },
             _ => throw CreateInvalidError("it is not a manifest or an index of OCI, or of Docker's schema 2."),
         };
     }
-
-    public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, OciJsonContext.Default.ManifestDocument);
 
     private static ManifestDocument Deserialize(byte[] json)
     {
         try
         {
-            return JsonSerializer.Deserialize(json, OciJsonContext.Default.ManifestDocument)
-                ?? throw new JsonException("It is null.");
+            return ManifestDocument.FromBytes(json);
         }
         catch (JsonException ex)
         {

@@ -1,6 +1,7 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Gantry.Manager.BlobStorage;
+namespace Gantry.Wire.Images;
 
 /// <summary>The JSON documents in images and in their archives.</summary>
 [JsonSourceGenerationOptions(
@@ -15,11 +16,18 @@ namespace Gantry.Manager.BlobStorage;
 [JsonSerializable(typeof(ArchivedImage[]))]
 internal sealed partial class OciJsonContext : JsonSerializerContext;
 
-/// <summary>The part of an image's configuration that names its layers.</summary>
-internal sealed record ImageConfigDocument(ImageRootFileSystem Rootfs);
+/// <summary>The parts of an image's configuration that identify it.</summary>
+internal sealed record ImageConfigDocument(
+    ImageRootFileSystem Rootfs,
+    string? Os = null,
+    string? Architecture = null,
+    JsonElement Config = default
+);
 
 /// <param name="DiffIds">Digests of the uncompressed layers, base first.</param>
-internal sealed record ImageRootFileSystem([property: JsonPropertyName("diff_ids")] IReadOnlyList<string> DiffIds);
+internal sealed record ImageRootFileSystem(
+    [property: JsonPropertyName("diff_ids")] IReadOnlyList<string>? DiffIds = null
+);
 
 /// <summary>An entry of <c>manifest.json</c> in an archive of <c>docker save</c>. Its values are paths in the archive.</summary>
 internal sealed record ArchivedImage(

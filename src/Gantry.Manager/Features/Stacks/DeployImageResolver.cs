@@ -1,0 +1,106 @@
+using Gantry.Manager.BlobStorage;
+using Gantry.Manager.Changes;
+using Gantry.Manager.Features.Images;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Images;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Manager.Features.Stacks;
+
+/// <summary>Decides where a deploy looks for newer images: in registries, or on the nodes. Pure.</summary>
+internal sealed class DeployImageResolver(Snapshot state, StackSpec stack, DeployRequest request)
+{
+    private bool ResolvesAll => request.ResolveImage == ImageTagResolutionMode.Always;
+
+    /// <summary>A change of a variable, for example, is not about images.</summary>
+    private bool LooksForNewerImages => ResolvesAll || !request.KeepsFiles;
+
+    /// <summary>Lists the names that registries are asked for.</summary>
+    public IEnumerable<string> ListLookups() =>
+        ListNeedingLookup()
+            .Where(spec => NeedsAnswer(spec) || ClusterRegistry.Contains(spec.Container.Image))
+            .Select(spec => spec.Container.Image);
+
+    /// <summary>Without an answer, the deploy cannot tell whether a service is up to date.</summary>
+    public List<string> FindProblems(ImageLookupResults found)
+    {
+        var unanswered = ListNeedingLookup()
+            .Where(spec => LooksForNewerImages && NeedsAnswer(spec))
+            .Select(spec => spec.Container.Image)
+            .Where(found.Problems.ContainsKey);
+        return
+        [
+            .. unanswered
+                .Distinct()
+                .Select(image =>
+                    $"Cannot look for a newer image of {image} in its registry, so nothing was changed. {found.Problems[image].TrimEnd('.')}. Try again, or deploy without 'pull_policy: always', --pull and --resolve-image."
+                ),
+        ];
+    }
+
+    /// <summary>Adds the images that have been built on a node since their services were deployed.</summary>
+    /// <param name="access">The images of deployers have no names on the nodes, so one with that name is not theirs.</param>
+    public Bundle AddImagesOfNodes(AccessLevel access)
+    {
+        if (
+            access < AccessLevel.Operate
+            || !LooksForNewerImages
+            || request.ResolveImage == ImageTagResolutionMode.Never
+        )
+            return request.Bundle;
+
+        var images = new Dictionary<string, string>(request.Bundle.LocalImages);
+        foreach (var spec in stack.Services.Where(spec => spec.Build is null))
+        {
+            var isFromClient = !request.KeepsFiles && images.ContainsKey(spec.Name);
+            if (!isFromClient && FindNewerOnNodes(spec) is { } newer)
+                images[spec.Name] = newer;
+        }
+
+        return request.Bundle with
+        {
+            LocalImages = images,
+        };
+    }
+
+    private IEnumerable<ServiceSpec> ListNeedingLookup() =>
+        stack.Services.Where(spec =>
+            ImageDigestPinner.NeedsLookup(spec, request.ResolveImage, request.Bundle.BuiltImages)
+        );
+
+    // Otherwise, whoever registers the name in a public registry could replace an image that came from none.
+    private bool NeedsAnswer(ServiceSpec spec)
+    {
+        var image = request.Bundle.LocalImages.GetValueOrDefault(spec.Name) ?? FindRunning(spec)?.ImageIdentity;
+        return spec.Container.PullPolicy == PullPolicy.Always || !state.IsFromNoRegistry(image ?? spec.Container.Image);
+    }
+
+    /// <returns>Null unless the service runs an image of the same name.</returns>
+    private ServiceRevision? FindRunning(ServiceSpec spec)
+    {
+        var service = state.FindService(stack.Name, spec.Name);
+        var revision = service is null ? null : state.FindRevision(service.Id, service.Revision);
+        return revision is not null && ImageReferenceParser.AreSame(revision.Container.Image, spec.Container.Image)
+            ? revision
+            : null;
+    }
+
+    private string? FindNewerOnNodes(ServiceSpec spec)
+    {
+        if (FindRunning(spec) is not { ImageIdentity: { } running } revision || !state.IsFromNoRegistry(running))
+            return null;
+
+        // A node keeps the name on an image that was sent there, also after a client has deployed another.
+        var builtAt = state.ListCopies(running).Max(copy => copy.CreatedAt);
+        var deployed = state.GetRevisions(revision.ServiceId).Select(other => other.ImageContent).ToHashSet();
+        return state
+            .ListCopies(spec.Container.Image)
+            .Where(copy => copy.Origin == ImageOrigin.Built || (ResolvesAll && copy.Origin == ImageOrigin.Sent))
+            .Where(copy => copy.CreatedAt > builtAt && !deployed.Contains(copy.ContentId))
+            .MaxBy(copy => copy.CreatedAt)
+            ?.ContentId;
+    }
+}

@@ -1,0 +1,131 @@
+using Gantry.Model.Api;
+using Gantry.Model.Deployments;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+using Gantry.UnitTests.Manager.Transport;
+using Gantry.Wire;
+
+namespace Gantry.UnitTests.Manager.Features.Images;
+
+/// <summary>Deploys of an image that came from no registry.</summary>
+public sealed class LocalImageDeployTests : IAsyncLifetime
+{
+    private const string Compose = "services: {web: {image: docker.io/shop/web}}";
+
+    private static readonly string InRegistry = CreateId('f');
+
+    private ApiRig _rig = null!;
+    private int _lookups;
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    private ServiceRevision Running =>
+        _rig.Store.Current.FindService("shop", "web") is { } service
+            ? _rig.Store.Current.FindRevision(service.Id, service.Revision)!
+            : throw new InvalidOperationException("It is not deployed.");
+
+    public async ValueTask InitializeAsync()
+    {
+        _rig = await ApiRig.StartAsync();
+        _rig.Worker = command =>
+        {
+            if (command is NodeCommand.ResolveImage)
+                Interlocked.Increment(ref _lookups);
+            return ScriptedWorker.ResolveImages(command, InRegistry);
+        };
+    }
+
+    public ValueTask DisposeAsync() => _rig.DisposeAsync();
+
+    [Theory]
+    [InlineData("", 0, '1')]
+    [InlineData(", pull_policy: always", 1, 'f')]
+    public async Task A_registry_is_asked_for_its_name_only_by_the_pull_policy(string policy, int lookups, char runs)
+    {
+        await DeployAsync(ApiRig.Compose(Compose), local: '1');
+
+        var request = ApiRig.Compose(Compose.Replace("}}", $"{policy}}}}}", StringComparison.Ordinal));
+        await DeployAsync(request with { ResolveImage = ImageTagResolutionMode.Always });
+
+        Assert.Equal((lookups, CreateId(runs)), (_lookups, ImageReferenceParser.GetIdOrDigest(Running.ImageIdentity!)));
+    }
+
+    /// <param name="day">When the image with the name was made. The one that runs is of day 2.</param>
+    /// <param name="keepsFiles">As in a change of a variable.</param>
+    [Theory]
+    [InlineData(ImageOrigin.Built, 3, false, null, '2')]
+    [InlineData(ImageOrigin.Built, 1, false, null, '1')]
+    [InlineData(ImageOrigin.Sent, 3, false, null, '1')]
+    [InlineData(ImageOrigin.Built, 3, true, null, '1')]
+    [InlineData(ImageOrigin.Built, 3, false, '1', '1')]
+    public async Task A_newer_build_on_a_node_is_deployed_unless_the_client_has_the_image(
+        ImageOrigin origin,
+        int day,
+        bool keepsFiles,
+        char? local,
+        char runs
+    )
+    {
+        await DeployAsync(ApiRig.Compose(Compose), local: '1');
+        NodeImage[] images =
+        [
+            CreateImage('1', ImageOrigin.Sent, day: 2),
+            CreateImage('2', origin, day) with
+            {
+                Tags = ["shop/web:latest"],
+            },
+        ];
+        await _rig.Store.UpdateAsync(tx => tx.Put(new ImageInventory(tx.State.Nodes.Single().Id, images)), Ct);
+
+        await DeployAsync(ApiRig.Compose(Compose) with { KeepsFiles = keepsFiles }, local);
+
+        Assert.Equal(CreateId(runs), Running.ImageIdentity);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_service_with_the_ID_of_an_engine_keeps_its_containers_when_the_same_content_is_deployed(
+        bool isBuilt
+    )
+    {
+        await DeployAsync(ApiRig.Compose(Compose), local: 'e', isBuilt);
+        var before = Running with { ImageContent = CreateId('1') };
+        await _rig.Store.UpdateAsync(tx => tx.Put(before), Ct);
+
+        await DeployAsync(ApiRig.Compose(Compose), local: '1', isBuilt);
+        Assert.Equal(before.Hash, Running.Hash);
+
+        await DeployAsync(ApiRig.Compose(Compose), local: '2', isBuilt);
+        Assert.Equal(CreateId('2'), Running.ImageIdentity);
+    }
+
+    private static string CreateId(char digit) => $"sha256:{new string(digit, 64)}";
+
+    private static NodeImage CreateImage(char digit, ImageOrigin origin, int day) =>
+        new($"sha256:engine{digit}", 1)
+        {
+            ContentId = CreateId(digit),
+            Origin = origin,
+            CreatedAt = DateTimeOffset.UnixEpoch.AddDays(day),
+        };
+
+    private async Task DeployAsync(DeployRequest request, char? local = null, bool isBuilt = false)
+    {
+        Dictionary<string, string> images = local is { } digit ? new() { ["web"] = CreateId(digit) } : [];
+        var bundle = isBuilt
+            ? request.Bundle with
+            {
+                BuiltImages = images,
+            }
+            : request.Bundle with
+            {
+                LocalImages = images,
+            };
+        using var response = await _rig.DeployAsync("shop", request with { Bundle = bundle });
+        await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse);
+        await _rig.WaitUntilAsync(state =>
+            state.Deployments.All(deployment => deployment.State == DeploymentState.Succeeded)
+        );
+    }
+}
