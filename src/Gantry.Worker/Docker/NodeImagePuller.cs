@@ -200,17 +200,26 @@ internal sealed partial class NodeImagePuller(
     {
         var host = ImageReferenceParser.GetRegistryHost(request.Image);
         var own = request.Stack is null ? null : await loginFor(host, request.Stack, ct);
-        try
+        var shared = await loginFor(host, null, ct);
+
+        // A login may have expired, and some registries then refuse even their public images.
+        EngineException? refusal = null;
+        foreach (var login in new[] { own, shared }.Where(login => login is not null).Distinct().Append(null))
         {
-            await PullAsync(request.Image, own ?? await loginFor(host, null, ct), progress, ct);
+            try
+            {
+                await PullAsync(request.Image, login, progress, ct);
+                return;
+            }
+            catch (EngineException ex) when (ex.Failure == EngineFailureReason.Refused && !ex.IsCausedByNode)
+            {
+                // Without a login, a private image is only "denied", whatever is wrong.
+                if (login is not null || refusal is null)
+                    refusal = ex;
+            }
         }
-        catch (EngineException ex) when (own is not null && ex.Failure == EngineFailureReason.Refused)
-        {
-            // The stack's login may have been a token of one CI job.
-            if (await loginFor(host, null, ct) is not { } shared)
-                throw;
-            await PullAsync(request.Image, shared, progress, ct);
-        }
+
+        throw refusal!;
     }
 
     private async Task PullAsync(string image, EngineRegistryAuth? login, Action<string> progress, CancellationToken ct)

@@ -31,6 +31,32 @@ public sealed class RegistryLoginTests
         Assert.Empty(await cluster.ListAsync<RegistryItem>("registry ls"));
     }
 
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public async Task Expired_logins_do_not_block_a_public_image(bool ofStack, bool ofCluster)
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        cluster.Client.Input = "old";
+        if (ofCluster)
+            await cluster.RunAsync("registry login docker.io --username ops --password-stdin");
+        if (ofStack)
+            LogIn(cluster, "ci:old");
+        await cluster.DeployAsync("shop", Compose("v1"));
+        foreach (var node in cluster.Nodes)
+        {
+            node.Engine.Logins = new Dictionary<string, string>();
+            node.Engine.HasPublicImages = true;
+        }
+
+        cluster.WriteFile("config.json", "{}");
+        await cluster.DeployAsync("shop", Compose("v2"));
+
+        var redeploy = await cluster.RunAsync("stack redeploy shop");
+        Assert.DoesNotContain("Could not resolve", redeploy.Out + redeploy.Error, StringComparison.Ordinal);
+    }
+
     private static string Compose(string tag) =>
         "services: {web: {image: 'sim:" + tag + "', deploy: {placement: {constraints: [node.name == two]}}}}";
 

@@ -68,6 +68,16 @@ internal sealed class SimulatedEngine : IEngine
         set => _state.Logins = value;
     }
 
+    /// <summary>Whether the registry serves a client without a login, although it refuses a wrong one.</summary>
+    public bool HasPublicImages
+    {
+        get => _state.HasPublicImages;
+        set => _state.HasPublicImages = value;
+    }
+
+    /// <summary>How many look-ups of a tag the registry has answered. Docker Hub counts each as a pull.</summary>
+    public int ServedManifests => _state.ServedManifests;
+
     /// <inheritdoc cref="SimulatedEngineState.VolumesFolder"/>
     public string? VolumesFolder
     {

@@ -81,11 +81,19 @@ internal sealed class SimulatedEngineState(
         return labels?.TryGetValue(parts[0], out var value) is true && (parts.Length == 1 || value == parts[1]);
     }
 
+    /// <inheritdoc cref="SimulatedEngine.ServedManifests"/>
+    public int ServedManifests { get; set; }
+
     /// <inheritdoc cref="SimulatedEngine.Logins"/>
     public IReadOnlyDictionary<string, string>? Logins { get; set; }
 
+    /// <inheritdoc cref="SimulatedEngine.HasPublicImages"/>
+    public bool HasPublicImages { get; set; }
+
     public void CheckLogin(EngineCallDescription call, EngineRegistryAuth? login)
     {
+        if (login is null && HasPublicImages)
+            return;
         if (Logins is not null && (login is null || Logins.GetValueOrDefault(login.UserName ?? "") != login.Password))
             throw SimulatedErrorFactory.ServerError(
                 call,

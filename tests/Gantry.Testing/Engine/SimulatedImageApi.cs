@@ -114,11 +114,12 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
     {
         var call = new EngineCallDescription("get the registry digest of image", image);
         await state.Gate.EnterAsync(call, ct);
+        state.CheckLogin(call, login);
         var reference = ImageReferenceParser.WithTag(image);
-        return new DistributionInspectResponse
-        {
-            Descriptor = new ImageManifestDescriptor(GetId(reference, GetRemote(call, reference))),
-        };
+        var digest = GetId(reference, GetRemote(call, reference));
+        lock (state.Lock)
+            state.ServedManifests++;
+        return new DistributionInspectResponse { Descriptor = new ImageManifestDescriptor(digest) };
     }
 
     public async Task RemoveAsync(string image, bool force, CancellationToken ct)

@@ -105,11 +105,21 @@ internal sealed class ImageDigestLookup(
         var own = logins.FirstOrDefault(l => l.Host == host)
             ?? (stack is null ? null : EncryptedRegistryLoginReader.Find(store.Current, host, stack, cipher));
         var shared = EncryptedRegistryLoginReader.Find(store.Current, host, stack: null, cipher);
-        var answer = await AskAsync(image, own ?? shared, ct);
-        // The stack's login may have been a token of one CI job.
-        return answer.Digest is null && own is not null && shared is not null
-            ? await AskAsync(image, shared, ct)
-            : answer;
+
+        // A login may have expired, and some registries then refuse even their public images.
+        ImageLookupResult? refusal = null;
+        foreach (var login in new[] { own, shared }.Where(login => login is not null).Distinct().Append(null))
+        {
+            var answer = await AskAsync(image, login, ct);
+            if (answer.Digest is not null)
+                return answer;
+
+            // Without a login, a private image is only "denied", whatever is wrong.
+            if (login is not null || refusal is null)
+                refusal = answer;
+        }
+
+        return refusal!;
     }
 
     private async Task<ImageLookupResult> AskAsync(string image, RegistryLogin? login, CancellationToken ct)

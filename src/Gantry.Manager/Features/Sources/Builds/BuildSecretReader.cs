@@ -1,9 +1,8 @@
-using System.Text;
-using System.Text.Json.Nodes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.RegistryLogins;
 using Gantry.Manager.Features.Secrets;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Registries;
@@ -14,10 +13,14 @@ using Gantry.Model.Stacks;
 namespace Gantry.Manager.Features.Sources.Builds;
 
 /// <summary>Reads all that a build gets of the cluster: the values of <c>build.secrets</c>, and the registry logins.</summary>
-internal sealed class BuildSecretReader(StateStore store, DataKeyCipher cipher, ComposeBundleSecretReader files)
+internal sealed class BuildSecretReader(
+    StateStore store,
+    DataKeyCipher cipher,
+    ComposeBundleSecretReader files,
+    NodeClient nodeClient,
+    TimeProvider time
+)
 {
-    private const string DockerHubKey = "https://index.docker.io/v1/";
-
     /// <param name="built">The services that are built.</param>
     /// <param name="bundle">With all variables, also the stored ones.</param>
     /// <returns>The values by the names of their secrets.</returns>
@@ -60,25 +63,17 @@ internal sealed class BuildSecretReader(StateStore store, DataKeyCipher cipher, 
         );
     }
 
-    /// <summary>Returns Docker's <c>config.json</c> with the logins that the pulls of a stack use.</summary>
-    public byte[] CreateDockerConfig(string stack)
+    /// <summary>Returns Docker's configuration with the logins that the pulls of a stack use.</summary>
+    public BuilderDockerConfig CreateDockerConfig(string stack)
     {
-        var (state, logins) = (store.Current, new JsonObject());
-        foreach (var host in state.GetAll<StoredRegistryLogin>().Select(login => login.Host).Distinct())
-        {
-            // The stack's login may have been a token of one CI job.
-            var login = EncryptedRegistryLoginReader.Find(state, host, stack: null, cipher)
-                ?? EncryptedRegistryLoginReader.Find(state, host, stack, cipher);
-            if (login is null)
-                continue;
+        var state = store.Current;
 
-            logins[host == ImageReferenceParser.DefaultHost ? DockerHubKey : host] = new JsonObject
-            {
-                ["auth"] = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{login.Username}:{login.Password}")),
-                ["identitytoken"] = login.IdentityToken,
-            };
-        }
-
-        return Encoding.UTF8.GetBytes(new JsonObject { ["auths"] = logins }.ToJsonString());
+        // The stack's login comes second, because it may be the token of a CI job that can read only one repository.
+        var logins = state
+            .GetAll<StoredRegistryLogin>()
+            .Where(stored => stored.Stack is null || stored.Stack == stack)
+            .OrderBy(stored => stored.Stack is not null)
+            .Select(stored => EncryptedRegistryLoginReader.Find(state, stored.Host, stored.Stack, cipher)!);
+        return new BuilderDockerConfig([.. logins], nodeClient, time);
     }
 }

@@ -49,7 +49,11 @@ internal sealed class BuilderSession(NodeClient nodeClient, ServiceTask task, lo
         );
 
     /// <param name="secrets">The values by the names of their secrets.</param>
-    public async Task SendSecretsAsync(Dictionary<string, byte[]> secrets, byte[] dockerConfig, CancellationToken ct)
+    public async Task SendSecretsAsync(
+        Dictionary<string, byte[]> secrets,
+        BuilderDockerConfig dockerConfig,
+        CancellationToken ct
+    )
     {
         var files = secrets.Keys.Index().ToDictionary(pair => pair.Item, pair => $"secret-{pair.Index}");
         _secrets = files.ToDictionary(
@@ -62,7 +66,7 @@ internal sealed class BuilderSession(NodeClient nodeClient, ServiceTask task, lo
         {
             var contents = secrets
                 .Select(secret => (files[secret.Key], secret.Value))
-                .Append(("config.json", dockerConfig));
+                .Append(("config.json", await dockerConfig.FormatAsync(ct)));
             foreach (var (name, content) in contents)
                 await writer.WriteEntryAsync(
                     new UstarTarEntry(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(content) },
