@@ -3,6 +3,8 @@
 # newest packages.
 
 vm_release=trixie
+# The first machine, which builds, boots the kernel of this release. Many servers have one before 6.9.
+vm_old_kernel_release=bookworm
 vm_packages=(
   systemd-sysv dbus udev kmod linux-image-amd64 apparmor docker.io docker-cli
   nftables iptables iproute2 wireguard-tools ca-certificates tzdata libsqlite3-0
@@ -20,7 +22,10 @@ test_vm() {
     use_packages
   fi
   make_root "$state/vm/root" "$vm_release" "${vm_packages[@]}"
-  [ "$state/vm/disk" -nt "$state/vm/root/packages" ] || make_vm_disk "$state/vm"
+  make_root "$state/vm/old-kernel" "$vm_old_kernel_release" linux-image-amd64
+  if [ "$state/vm/root/packages" -nt "$state/vm/disk" ] || [ "$state/vm/old-kernel/packages" -nt "$state/vm/disk" ]; then
+    make_vm_disk "$state/vm"
+  fi
   build/sandbox.sh engine docker save busybox:1.36 >"$state/vm/busybox.tar"
   fetch_builder_client
   build/sandbox.sh engine build/builder-image.sh >"$state/vm/builder.tar"
@@ -38,6 +43,7 @@ make_vm_disk() {
   for number in 1 2; do
     printf '[Match]\nMACAddress=52:54:00:00:00:0%s\n[Network]\nAddress=10.98.0.%s/24\nGateway=10.98.0.254\n' $number $number >"$root/etc/systemd/network/$number.network"
   done
+  cp -a "$folder"/old-kernel/lib/modules/* "$root/usr/lib/modules/"
   echo '/dev/vda / ext4 defaults 0 0' >"$root/etc/fstab"
   rm -f "$root/etc/hostname"
   : >"$root/etc/resolv.conf"

@@ -1,18 +1,19 @@
 #!/usr/bin/env bash
 # What a user does on two machines of their own. Run by `./dev test-long vm`, in a network namespace that has nothing else.
-# $1: the folder with the system's disk, root, SSH key, busybox.tar and builder.tar   $2: the folder with the published packages
+# $1: the folder with the system's disk, root, old-kernel, SSH key, busybox.tar and builder.tar   $2: the folder with the published packages
 set -euo pipefail
 system="$1" packages="$2"
 work="$(mktemp -d)"
 trap 'rm -rf "$work"' EXIT
 
+# boot NUMBER FOLDER: with the kernel in that folder.
 boot() {
-  local number="$1"
+  local number="$1" kernel="$system/$2"
   ip tuntap add "tap$number" mode tap
   ip link set "tap$number" master lan up
   qemu-img create -q -f qcow2 -F raw -b "$system/disk" "$work/disk$number"
   qemu-system-x86_64 -machine q35 -accel tcg -cpu Nehalem -smp 1 -m 2G -nodefaults -display none -serial "file:$system/console$number.log" \
-    -kernel "$system/root/vmlinuz" -initrd "$system/root/initrd.img" -append "root=/dev/vda rw console=ttyS0 quiet mitigations=off systemd.hostname=vm$number" \
+    -kernel "$kernel/vmlinuz" -initrd "$kernel/initrd.img" -append "root=/dev/vda rw console=ttyS0 quiet mitigations=off systemd.hostname=vm$number" \
     -drive "file=$work/disk$number,if=virtio,cache=unsafe" -device virtio-rng-pci \
     -netdev "tap,id=lan,ifname=tap$number,script=no,downscript=no" -device "virtio-net-pci,netdev=lan,mac=52:54:00:00:00:0$number" &
 }
@@ -39,6 +40,7 @@ tell() {
 
 the_machines_boot() {
   for number in 1 2; do eventually $number 'docker version'; done
+  on 1 'uname -r | grep "^6\.1\."'
   on 1 'docker load -q' <"$system/busybox.tar"
   for number in 1 2; do on $number 'fallocate -l 256M /swap; chmod 600 /swap; mkswap -q /swap; echo /swap none swap defaults 0 0 >>/etc/fstab; swapon /swap'; done
 }
@@ -218,8 +220,8 @@ step() {
 ip link set lo up
 ip link add lan up type bridge
 ip address add 10.98.0.254/24 dev lan
-boot 1
-boot 2
+boot 1 old-kernel
+boot 2 root
 step the_machines_boot
 step the_package_runs_a_server_under_systemd
 step a_machine_is_added_over_ssh

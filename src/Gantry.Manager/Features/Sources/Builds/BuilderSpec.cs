@@ -38,7 +38,8 @@ internal static class BuilderSpec
             Command = [],
             User = "0",
             HealthCheck = new HealthCheck(["NONE"]),
-            CapAdd = ["SYS_ADMIN"],
+            // With cgroup v2, runc reads the device filters of each step. Before Linux 6.9, that needs NET_ADMIN.
+            CapAdd = ["SYS_ADMIN", "NET_ADMIN"],
             SecurityOpt = ["seccomp=unconfined", "apparmor=unconfined", "label=disable", "systempaths=unconfined"],
             Namespaces = new LinuxNamespaces { Network = "bridge", Cgroup = "private" },
             Limits = new ComputeResources(MemoryBytes: memory, Pids: MaxProcesses),
