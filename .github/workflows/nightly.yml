@@ -52,6 +52,13 @@ jobs:
           name: test-results-${{ matrix.engine }}
           path: artifacts/test-results
 
+  builder-image:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - uses: actions/checkout@v5
+      - run: build/check-builder-image.sh
+
   # Ubuntu lets wg open only files in /etc/wireguard. MeshInterface gives it the configuration through a pipe.
   wireguard-under-apparmor:
     runs-on: ubuntu-latest

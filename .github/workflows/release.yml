@@ -21,7 +21,15 @@ env:
   DOTNET_SYSTEM_GLOBALIZATION_PREDEFINED_CULTURES_ONLY: 0
 
 jobs:
+  builder-image:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - uses: actions/checkout@v5
+      - run: build/check-builder-image.sh
+
   linux:
+    needs: builder-image
     strategy:
       matrix:
         include:

@@ -12,7 +12,7 @@ public static class ClusterBuild
     /// <summary>The label of a built image. Its value is the stack.</summary>
     public const string ImageLabel = "dev.gantry.built-for";
 
-    public const string DefaultBuilderImage = "docker:29.7.2-dind";
+    public const string DefaultBuilderImage = "docker:29.10.2-dind";
 
     /// <summary>The code of the problem with which a commit is refused that no node may build.</summary>
     public const string NoBuilderCode = "no_builder";
