@@ -1,9 +1,13 @@
 namespace Gantry.Worker.Networking;
 
-/// <summary>Manages our two rules outside our own table, which cannot undo a drop by the engine's rules.</summary>
+/// <summary>Manages our rules outside our own table, which cannot undo a drop by the engine's rules.</summary>
 /// <remarks>
 /// The engine sets the policy of the chain FORWARD to DROP and accepts only ports that it published itself. So connections
 /// with our mark are accepted in DOCKER-USER, the chain that the engine reserves for others and does not flush.
+/// <para>
+/// An administrator's rules there, such as those of ufw-docker, allow a packet by returning it to the engine's rules, which
+/// drop ours. So ours are then also accepted directly behind that chain, and what the administrator blocks stays blocked.
+/// </para>
 /// <para>
 /// Since version 28, the engine also drops packets from other machines for a container's own address, in the raw table. So
 /// packets with our mark are accepted there. The engine's option <c>trusted_host_interfaces</c> cannot replace this: it
@@ -62,19 +66,34 @@ internal sealed class IptablesForwardRules(string comment, string tool = "iptabl
     {
         if (await _filter.TryListAsync(EngineChain, ct) is not { } rules)
             return await _filter.EnsureAsync(ForwardChain, forward, static _ => true, ct);
-        var isAdded = await _filter.EnsureAsync(
-            EngineChain,
-            rules,
-            static rule => rule == $"-A {EngineChain} -j RETURN",
-            ct
-        );
+        var isAdded = await _filter.EnsureAsync(EngineChain, rules, IsEndOfEngineChain, ct, CountThroughLastFilter);
 
         // A firewall that was reloaded has removed the call, until the engine restarts. Its own rules then come first.
         if (!Calls(forward, EngineChain))
             return await _filter.EnsureAsync(ForwardChain, forward, static _ => false, ct) || isAdded;
+
+        if (rules.TakeWhile(rule => !IsEndOfEngineChain(rule)).Any(LeavesChain))
+            return await _filter.EnsureAsync(ForwardChain, forward, static _ => true, ct, CountThroughCall) || isAdded;
+
         await _filter.RemoveAsync(forward, ct);
         return isAdded;
     }
+
+    // Since version 28, the engine's chain has no final RETURN, so an administrator may append a rule behind ours. Rules that
+    // accept may stay there: another Gantry on this machine has one.
+    private static int CountThroughLastFilter(List<string> rules)
+    {
+        var reached = rules.TakeWhile(rule => !IsEndOfEngineChain(rule)).ToList();
+        return reached.FindLastIndex(rule => !JumpsTo(rule, "ACCEPT")) + 1;
+    }
+
+    private static int CountThroughCall(List<string> forward) =>
+        forward.FindLastIndex(rule => JumpsTo(rule, EngineChain)) + 1;
+
+    private static bool IsEndOfEngineChain(string rule) => rule == $"-A {EngineChain} -j RETURN";
+
+    private static bool LeavesChain(string rule) =>
+        IptablesRule.SplitArguments(rule) is [.., "-j", "RETURN"] or [.., "-g", _];
 
     // An older engine needs no rule, and the first rule would create a table that stays. Since 28.0.1, the chain
     // DOCKER-FORWARD shows the version before the first container starts.
@@ -83,8 +102,9 @@ internal sealed class IptablesForwardRules(string comment, string tool = "iptabl
         && (Calls(forward, "DOCKER-FORWARD") || rules.Any(IsEngineDrop))
         && await _raw.EnsureAsync(RawChain, rules, IsEngineDrop, ct);
 
-    private static bool Calls(IReadOnlyList<string> rules, string chain) =>
-        rules.Any(rule => rule.EndsWith($" -j {chain}", StringComparison.Ordinal));
+    private static bool Calls(IReadOnlyList<string> rules, string chain) => rules.Any(rule => JumpsTo(rule, chain));
+
+    private static bool JumpsTo(string rule, string target) => rule.EndsWith($" -j {target}", StringComparison.Ordinal);
 
     private static bool IsEngineDrop(string rule) =>
         IptablesRule.SplitArguments(rule) is [_, _, "-d", _, "!", "-i", _, .., "-j", "DROP"];

@@ -40,22 +40,27 @@ internal sealed partial class IptablesRule(string tool, string table, string mat
 
     /// <summary>Puts the rule before the first of the others that would hide it, or at the end. Idempotent.</summary>
     /// <param name="rules">What <see cref="TryListAsync"/> has returned for the chain.</param>
+    /// <param name="countPreceding">How many of the other rules must stay before ours. Only those behind them can hide it.</param>
     /// <returns>Whether the rule had to be added or moved.</returns>
     public async Task<bool> EnsureAsync(
         string chain,
         IReadOnlyList<string> rules,
         Func<string, bool> hides,
-        CancellationToken ct
+        CancellationToken ct,
+        Func<List<string>, int>? countPreceding = null
     )
     {
         // Rules are inserted by number. If another program deletes one meanwhile, ours lands too far behind, or iptables
         // rejects the number.
         for (var attempts = 0; ; attempts++)
         {
-            var position = rules.Where(rule => !IsOurs(rule)).TakeWhile(rule => !hides(rule)).Count() + 1;
+            var others = rules.Where(rule => !IsOurs(rule)).ToList();
+            var preceding = countPreceding?.Invoke(others) ?? 0;
+            var position = preceding + others.Skip(preceding).TakeWhile(rule => !hides(rule)).Count() + 1;
 
-            // Any earlier position works; moving the rule whenever somebody adds one beside it would never end.
-            if (attempts == MaxAttempts || (FindPositions(rules) is [var only] && only <= position))
+            // An earlier position works too; moving the rule whenever somebody adds one beside it would never end.
+            var isInPlace = FindPositions(rules) is [var only] && only > preceding && only <= position;
+            if (attempts == MaxAttempts || isInPlace)
                 return attempts > 0;
 
             await RemoveAsync(rules, ct);

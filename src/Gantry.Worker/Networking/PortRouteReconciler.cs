@@ -8,7 +8,7 @@ namespace Gantry.Worker.Networking;
 
 /// <summary>
 /// Reconciles the kernel's published ports with a full set of routes. Idempotent; the rules outlive the process. Uses
-/// one own table <c>ip gantry_…</c>, two iptables rules, and two settings of the container bridges; for IPv6,
+/// one own table <c>ip gantry_…</c>, up to three iptables rules, and two settings of the container bridges; for IPv6,
 /// <see cref="Ipv6NetworkReconciler"/>. Not for concurrent use.
 /// </summary>
 internal sealed partial class PortRouteReconciler : IPortRules

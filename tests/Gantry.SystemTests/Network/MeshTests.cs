@@ -465,6 +465,33 @@ public sealed class MeshTests
     }
 
     // Debian's busybox has no UDP server: the test answers from inside the container's network.
+    [Fact]
+    public async Task With_the_rules_of_ufw_docker_the_nodes_reach_each_other_and_a_port_stays_closed_to_the_internet()
+    {
+        await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);
+        var (machines, neighbour) = (cluster.Lab.Machines, cluster.Lab.Switch);
+        const string Rules = """
+            iptables -w -I DOCKER-USER -d 10.0.0.0/8 -m conntrack --ctstate NEW -j DROP
+            iptables -w -I DOCKER-USER -s 10.0.0.0/8 -j RETURN
+            iptables -w -I DOCKER-USER -m conntrack --ctstate RELATED,ESTABLISHED -j RETURN
+            """;
+        foreach (var machine in machines)
+            await machine.Network.RunAsync(Ct, "sh", "-ec", Rules);
+        var shop = RandomStack.CreateName("shop");
+
+        await cluster.Server.DeployAndWaitAsync(shop, Shop, Ct);
+
+        await WaitUntilAllAnswerAsync(cluster, shop);
+        var address = machines[0].Address;
+        Assert.NotEqual("", await neighbour.RunAsync(Ct, "sh", "-c", Asking("busybox nc", address)));
+        var becomePublic = $"ip address add 203.0.113.2 dev switch; ip route add {address} dev switch src 203.0.113.2";
+        await neighbour.RunAsync(Ct, "sh", "-ec", becomePublic);
+        Assert.Equal("", await neighbour.RunAsync(Ct, "sh", "-c", Asking("busybox nc", address)));
+        await machines[0]
+            .Network.RunAsync(Ct, "sh", "-ec", $"iptables -w -I DOCKER-USER -p tcp --dport {Port} -j ACCEPT");
+        Assert.NotEqual("", await neighbour.RunAsync(Ct, "sh", "-c", Asking("busybox nc", address)));
+    }
+
     private static async Task AssertUdpPortIsOnEveryMachineAsync(LabCluster cluster, string stack)
     {
         var (engine, container) = cluster
