@@ -20,14 +20,32 @@ packages=$(
   fi
 )
 
+# A new machine updates itself. apt's own timeout covers only the lock of dpkg, not those of its lists and downloads.
+pauses_left=120
+run_unlocked() {
+  until output=$(LC_ALL=C "$@" 2>&1); do
+    case "$output" in
+      *'Could not get lock'* | *'Unable to lock database'*) pauses_left=$((pauses_left - 1)) ;;
+      *) echo "$output" >&2 && return 1 ;;
+    esac
+    if [ "$pauses_left" -lt 0 ]; then
+      echo "$output" >&2
+      exit 1
+    fi
+    sleep 5
+  done
+}
+
 export DEBIAN_FRONTEND=noninteractive
-install=$(choose 'apt-get -q -y -o DPkg::Lock::Timeout=300 install --no-install-recommends' 'dnf -q -y install' 'apk add --quiet')
+install=$(choose 'apt-get -q -y install --no-install-recommends' 'dnf -q -y install' 'apk add --quiet')
 if [ -n "$packages" ]; then
-  [ "$installer" != apt-get ] || apt-get -q update >&2
-  # shellcheck disable=SC2086 # Each word is a package.
-  $install $packages >&2
+  # One broken source fails the update, although the others may have all packages.
+  [ "$installer" != apt-get ] || run_unlocked apt-get -q update || true
+  # shellcheck disable=SC2086 # Each word is an argument.
+  run_unlocked $install $packages
   # Since Debian 13, the client is a package of its own.
-  have docker || $install docker-cli >&2
+  # shellcheck disable=SC2086
+  have docker || run_unlocked $install docker-cli
 fi
 
 if ! docker version >/dev/null 2>&1; then
