@@ -56,6 +56,12 @@ public sealed record StoredIngressCertificate(string Name, IngressCertificateSou
     /// <summary>A deploy can bring <see cref="RetryAt"/> forward, but not before this time.</summary>
     public DateTimeOffset? EarliestRetryAt { get; init; }
 
+    /// <summary>Why the ACME server could not validate the host at its last try; null if it has not failed.</summary>
+    public string? ValidationProblem { get; init; }
+
+    /// <summary>When the ACME server will have forgotten all failed validations of the host, which it limits.</summary>
+    public DateTimeOffset? ValidationsForgottenAt { get; init; }
+
     /// <summary>The ACME server at which the attempts have failed.</summary>
     public string? FailedDirectory { get; init; }
 
@@ -88,6 +94,8 @@ public sealed record StoredIngressCertificate(string Name, IngressCertificateSou
             Failures = 0,
             RetryAt = null,
             EarliestRetryAt = null,
+            ValidationProblem = null,
+            ValidationsForgottenAt = null,
             FailedDirectory = null,
         };
 

@@ -17,6 +17,7 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
     /// <summary>The server looks at a certificate on port 443.</summary>
     public const string TlsAlpnChallenge = "tls-alpn-01";
 
+    private const string ErrorPrefix = "urn:ietf:params:acme:error:";
     private const int MaxAttempts = 4;
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
@@ -151,12 +152,18 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
                 status is "invalid" or "deactivated" or "expired" or "revoked"
                 || time.GetElapsedTime(since) > PollTimeout
             )
+            {
+                var error = FindError(found);
                 throw new AcmeException(
-                    FindErrorDetail(found) ?? $"The ACME server did not complete the request: the status is {status}."
+                    error?["detail"]?.ToString()
+                        ?? $"The ACME server did not complete the request: the status is {status}."
                 )
                 {
                     IsUnproven = isProof,
+                    IsCausedByDns = error?["type"]?.ToString() is $"{ErrorPrefix}dns" or $"{ErrorPrefix}caa",
                 };
+            }
+
             await Task.Delay(PollInterval, time, ct);
         }
     }
@@ -289,9 +296,7 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
     private static IEnumerable<string> GetStrings(JsonNode? node) =>
         (node as JsonArray ?? []).Select(t => t?.ToString()).OfType<string>();
 
-    private static string? FindErrorDetail(JsonNode node) =>
-        node["error"]?["detail"]?.ToString()
-        ?? (node["challenges"] as JsonArray ?? [])
-            .Select(c => c?["error"]?["detail"]?.ToString())
-            .FirstOrDefault(d => d is not null);
+    private static JsonNode? FindError(JsonNode node) =>
+        node["error"]
+        ?? (node["challenges"] as JsonArray ?? []).Select(c => c?["error"]).FirstOrDefault(error => error is not null);
 }

@@ -7,7 +7,6 @@ using Gantry.Manager.State;
 using Gantry.Model.Certificates;
 using Gantry.Model.Events;
 using Gantry.Model.Ingress;
-using Gantry.Model.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Ingress;
@@ -34,8 +33,6 @@ internal sealed partial class IngressCertificateRenewalLoop(
 
     /// <summary>The time allowed for a new challenge to reach every ingress, including those on busy nodes.</summary>
     private static readonly TimeSpan PropagationDelay = TimeSpan.FromSeconds(2);
-
-    private static readonly Backoff RetryBackoff = new(TimeSpan.FromMinutes(1), TimeSpan.FromHours(6));
 
     protected override async Task WatchAsync(CancellationToken leadership)
     {
@@ -153,6 +150,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
         CancellationToken ct
     )
     {
+        List<string> failedValidations = [];
         try
         {
             RejectDowngrade(required);
@@ -164,7 +162,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
             var request = IngressCertificateFactory.CreateRequest(required.Host, keyPair).CreateSigningRequest();
             var chain = RequiredIngressCertificateFinder.FindDnsProvider(store.Current, required.Host) is { } provider
                 ? await new LegoClient(acme, cipher, Time).ObtainAsync(provider, accountKey, request, ct)
-                : await OrderCertificateAsync(required, client, request, ct);
+                : await OrderCertificateAsync(required, client, request, failedValidations, ct);
             await UpdateCertificateAsync(
                 required,
                 existing =>
@@ -181,16 +179,16 @@ internal sealed partial class IngressCertificateRenewalLoop(
         catch (Exception ex) when (ex is not StoreUnavailableException && !ct.IsCancellationRequested)
         {
             // Record every failure with a retry time. Otherwise the loop would repeat the order every second.
-            var (reason, retryAfter) = (DescribeFailure(ex), (ex as AcmeException)?.RetryAfter ?? TimeSpan.Zero);
+            var failure = new FailedOrder(ex, failedValidations);
             await UpdateCertificateAsync(
                 required,
-                existing => WithFailure(existing, reason, retryAfter),
+                existing => failure.ApplyTo(existing, acme.Directory, Time.GetUtcNow()),
                 EventType.CertificateFailed,
                 existing =>
-                    $"Could not get a certificate for {required.Host}: {reason} The next attempt is at {existing.RetryAt:u}.",
+                    $"Could not get a certificate for {required.Host}: {existing.Problem} The next attempt is at {existing.RetryAt:u}.",
                 ct
             );
-            LogFailed(required.Host, reason);
+            LogFailed(required.Host, FailedOrder.Describe(ex));
         }
     }
 
@@ -210,10 +208,12 @@ internal sealed partial class IngressCertificateRenewalLoop(
     /// Orders a certificate with the HTTP-01 challenge, and falls back to TLS-ALPN-01, because port 80 may be closed.
     /// Returns the certificate chain.
     /// </summary>
+    /// <param name="failedValidations">Gets the reason of each challenge that fails at the server.</param>
     private async Task<string> OrderCertificateAsync(
         RequiredIngressCertificate required,
         AcmeClient client,
         byte[] signingRequest,
+        List<string> failedValidations,
         CancellationToken ct
     )
     {
@@ -262,7 +262,11 @@ internal sealed partial class IngressCertificateRenewalLoop(
             }
             catch (AcmeException ex) when (ex.IsUnproven)
             {
-                failures.Add($"Port {port}: {DescribeFailure(ex)}");
+                var reason = $"Port {port}: {FailedOrder.Describe(ex)}";
+                failures.Add(reason);
+                failedValidations.Add(reason);
+                if (ex.IsCausedByDns)
+                    break;
             }
         }
 
@@ -280,39 +284,6 @@ internal sealed partial class IngressCertificateRenewalLoop(
             ct
         );
         await Task.Delay(PropagationDelay, Time, ct);
-    }
-
-    /// <returns>The reason for the failure, ending with a period.</returns>
-    private static string DescribeFailure(Exception failure)
-    {
-        var reason = failure switch
-        {
-            OperationCanceledException => "The ACME server did not respond in time",
-
-            // The outer exception only reports that TLS failed.
-            HttpRequestException
-            {
-                HttpRequestError: HttpRequestError.SecureConnectionError,
-                InnerException: { } inner
-            } => inner.Message,
-            _ => failure.Message,
-        };
-        return reason.EndsWith('.') ? reason : $"{reason}.";
-    }
-
-    private StoredIngressCertificate WithFailure(StoredIngressCertificate existing, string reason, TimeSpan retryAfter)
-    {
-        var backoff = RetryBackoff.GetDelay(existing.Failures);
-        var allowedAt = Time.GetUtcNow() + retryAfter;
-        return existing with
-        {
-            FailedDirectory = acme.Directory.AbsoluteUri,
-            EarliestRetryAt = existing.EarliestRetryAt > allowedAt ? existing.EarliestRetryAt : allowedAt,
-            Problem = reason,
-            Failures = existing.Failures + 1,
-            RetryAt = Time.GetUtcNow() + (retryAfter > backoff ? retryAfter : backoff),
-            Challenges = [],
-        };
     }
 
     private async Task UpdateCertificateAsync(

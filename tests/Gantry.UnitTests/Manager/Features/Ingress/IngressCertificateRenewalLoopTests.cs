@@ -8,6 +8,7 @@ using Gantry.Manager.State.Memory;
 using Gantry.Model.Certificates;
 using Gantry.Model.Ids;
 using Gantry.Model.Ingress;
+using Gantry.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using SampleObjects = Gantry.UnitTests.Manager.State.SampleObjects;
 
@@ -157,6 +158,59 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
         Assert.True(certificate.EarliestRetryAt >= before.AddHours(3));
     }
 
+    [Theory]
+    [InlineData("connection", 14)]
+    [InlineData("dns", 7)]
+    public async Task Retries_stay_within_the_limit_for_failed_validations(string errorType, int validations)
+    {
+        var time = new SetClock();
+        var acme = new FailingAcmeServer(errorType, time);
+        await using var server = await LeadAsync(acme, time);
+
+        for (var attempt = 1; attempt <= 7; attempt++)
+        {
+            var failed = await WaitForFailureAsync(attempt);
+            Assert.Contains(FailingAcmeServer.Reason, failed.Problem, StringComparison.Ordinal);
+            if (attempt < 7)
+                time.Now = failed.RetryAt!.Value;
+        }
+
+        Assert.Equal(0, acme.RefusedOrders);
+        Assert.Equal(validations, acme.Validations.Count);
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task A_limit_that_others_have_used_up_hides_neither_the_cause_nor_the_second_challenge(int spent)
+    {
+        var time = new SetClock();
+        var acme = new FailingAcmeServer("connection", time);
+        await using var server = await LeadAsync(acme, time);
+        var first = await WaitForFailureAsync(1);
+        acme.Spend(spent);
+
+        time.Now = first.RetryAt!.Value;
+        var limited = await WaitForFailureAsync(2);
+
+        Assert.Matches($"{FailingAcmeServer.Reason}.*too many failed", limited.Problem);
+        acme.Validations.Clear();
+        time.Now = limited.EarliestRetryAt!.Value;
+        await WaitForFailureAsync(3);
+        Assert.Equal(["http-01", "tls-alpn-01"], acme.Validations);
+    }
+
+    private async Task<LoopbackServer> LeadAsync(FailingAcmeServer acme, TimeProvider time)
+    {
+        var server = await LoopbackServer.StartAsync(acme.ServeAsync);
+        Lead(new AcmeSettings(new Uri($"{server.Url}/directory")), time);
+        await RouteAsync("web", "early.test", IngressTlsKeywords.Auto);
+        return server;
+    }
+
+    private Task<StoredIngressCertificate> WaitForFailureAsync(int attempt) =>
+        WaitUntilAsync(GeneratedIngressCertificateNames.GetAcmeName("early.test"), attempt);
+
     /// <returns>The request.</returns>
     private async Task<string> RespondAsync(string head, string body)
     {
@@ -169,13 +223,15 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
         return Encoding.ASCII.GetString(request, 0, length);
     }
 
-    private void Lead()
+    private void Lead() => Lead(Settings, TimeProvider.System);
+
+    private void Lead(AcmeSettings settings, TimeProvider time)
     {
         _leading = new IngressCertificateRenewalLoop(
             _store,
             new DataKeyCipher(new byte[32]),
-            Settings,
-            TimeProvider.System,
+            settings,
+            time,
             NullLogger<IngressCertificateRenewalLoop>.Instance
         ).RunAsync(_leadership.Token);
     }
@@ -198,16 +254,33 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
         );
     }
 
-    private async Task<StoredIngressCertificate> WaitUntilAsync(string name)
+    private async Task<StoredIngressCertificate> WaitUntilAsync(string name, int failures = 0)
     {
         using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
         timeoutCts.CancelAfter(WaitTimeout);
         while (true)
         {
             var state = _store.Current;
-            if (state.FindCertificate(name) is { } found)
+            if (state.FindCertificate(name) is { } found && found.Failures >= failures)
                 return found;
             await _store.WaitForChangeAsync(state.Revision, timeoutCts.Token);
         }
+    }
+
+    /// <summary>A clock that stands still during an order, and whose timers do not keep the test waiting.</summary>
+    private sealed class SetClock : TimeProvider
+    {
+        private long _ticks = System.GetUtcNow().UtcTicks;
+
+        public DateTimeOffset Now
+        {
+            get => new(Volatile.Read(ref _ticks), TimeSpan.Zero);
+            set => Volatile.Write(ref _ticks, value.UtcTicks);
+        }
+
+        public override DateTimeOffset GetUtcNow() => Now;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(callback, state, TimeSpan.FromMilliseconds(5), period);
     }
 }
