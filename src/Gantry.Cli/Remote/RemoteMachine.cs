@@ -44,7 +44,8 @@ internal sealed record RemoteMachine(
 
     public bool HasSnapDocker { get; init; }
 
-    public bool HasActiveUfw { get; init; }
+    /// <summary>What filters its incoming connections: <c>ufw</c>, <c>firewalld</c> or <c>iptables</c>; empty if none does.</summary>
+    public string Firewall { get; init; } = "";
 
     /// <summary>The address of its own at which the SSH connection has arrived; empty if unknown.</summary>
     public string Address { get; init; } = "";
@@ -80,7 +81,7 @@ internal sealed record RemoteMachine(
             HasManagerTools = GetValue("manager_tools") == "yes",
             HasContext = GetValue("context") == "yes",
             HasSnapDocker = GetValue("snap") == "yes",
-            HasActiveUfw = GetValue("ufw") == "yes",
+            Firewall = GetValue("firewall"),
             Address = GetValue("address"),
             Programs = GetValue("programs").Split(' ', StringSplitOptions.RemoveEmptyEntries),
             PortSettings = found

@@ -27,7 +27,7 @@ internal sealed record RemoteScript(string Name, string Step, bool NeedsRoot)
     );
     public static readonly RemoteScript OpenFirewall = new(
         "open-firewall.sh",
-        "open the ports in ufw",
+        "open the ports in the firewall",
         NeedsRoot: true
     );
     public static readonly RemoteScript PutSettings = new("put-settings.sh", "save the settings", NeedsRoot: true);

@@ -7,16 +7,22 @@ namespace Gantry.Cli.Remote;
 /// <summary>
 /// Runs scripts on another machine with the system's ssh. Errors include the last lines of the machine's output.
 /// </summary>
-internal sealed class RemoteShell(SshTarget target, SshSettings settings)
+internal sealed class RemoteShell(SshTarget target, SshSettings settings, TimeProvider time)
 {
     /// <summary>ssh's exit code if ssh itself failed, not the command.</summary>
     private const int SshErrorExitCode = 255;
 
     private const int MaxTailLines = 8;
 
+    /// <summary><c>ufw limit</c> counts the attempts of the last 30 seconds, including those that it has refused.</summary>
+    private static readonly TimeSpan LimitWindow = TimeSpan.FromSeconds(31);
+
+    // A pinned key was read from the machine.
+    private bool _hasAnswered = settings.KnownHosts is not null;
+
     public SshTarget Target => target;
 
-    /// <param name="input">Standard input of the script; sent completely.</param>
+    /// <param name="input">Standard input of the script; sent completely. It must be seekable.</param>
     /// <param name="advice">What to do if the script itself fails.</param>
     /// <returns>The script's output without the last line end.</returns>
     /// <exception cref="CliException">The script failed or could not be run.</exception>
@@ -33,13 +39,7 @@ internal sealed class RemoteShell(SshTarget target, SshSettings settings)
         ProcessResult result;
         try
         {
-            result = await SshProgram.RunAsync(
-                "ssh",
-                [.. settings.BuildArguments(target), script.BuildCommandLine(arguments, throughSudo)],
-                input,
-                timeout,
-                ct
-            );
+            result = await RunSshAsync(script.BuildCommandLine(arguments, throughSudo), input, timeout, ct);
         }
         catch (TimeoutException)
         {
@@ -66,6 +66,30 @@ internal sealed class RemoteShell(SshTarget target, SshSettings settings)
             };
     }
 
+    // A machine that has answered before and now lets nobody connect probably limits new connections.
+    private async Task<ProcessResult> RunSshAsync(string command, Stream? input, TimeSpan timeout, CancellationToken ct)
+    {
+        string[] arguments = [.. settings.BuildArguments(target), command];
+        var result = await SshProgram.RunAsync("ssh", arguments, input, timeout, ct);
+        if (_hasAnswered && IsTurnedAway(result))
+        {
+            await Task.Delay(LimitWindow, time, ct);
+            input?.Position = 0;
+            result = await SshProgram.RunAsync("ssh", arguments, input, timeout, ct);
+        }
+
+        _hasAnswered = true;
+        return result;
+    }
+
+    /// <summary>Whether the connection has failed before the login, so that the script has not begun.</summary>
+    private static bool IsTurnedAway(ProcessResult result) =>
+        result.ExitCode == SshErrorExitCode
+        && (
+            result.Errors.Contains("ssh: connect to host", StringComparison.Ordinal)
+            || result.Errors.Contains("kex_exchange_identification", StringComparison.Ordinal)
+        );
+
     private async Task<CliException> CreateConnectionErrorAsync(
         ProcessResult result,
         RemoteScript script,
@@ -89,7 +113,9 @@ internal sealed class RemoteShell(SshTarget target, SshSettings settings)
             return new CliException(
                 ExitCode.Error,
                 $"{target}: could not {script.Step}: SSH connection failed.",
-                $"Test the connection with: ssh {target.Login} true. Set a key with --identity and other options with --ssh-option."
+                IsTurnedAway(result)
+                    ? $"Check the address and the firewall. If the machine limits SSH connections, as 'ufw limit' does, wait 30 seconds. Test the connection with: ssh {target.Login} true"
+                    : $"Test the connection with: ssh {target.Login} true. Set a key with --identity and other options with --ssh-option."
             )
             {
                 Details = GetLastLines(result),
@@ -97,7 +123,7 @@ internal sealed class RemoteShell(SshTarget target, SshSettings settings)
         }
 
         var fingerprint = settings.KnownHosts is null
-            ? SshHostKey.GetPreferredFingerprint(await SshHostKeyReader.FetchKeysAsync(target, settings, ct))
+            ? SshHostKey.GetPreferredFingerprint(await SshHostKeyReader.FetchKeysAsync(target, settings, [], ct))
             : null;
         return new CliException(
             ExitCode.Error,

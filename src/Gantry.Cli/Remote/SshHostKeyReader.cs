@@ -1,4 +1,3 @@
-using System.Globalization;
 using Gantry.Cli.Output;
 using Gantry.Model.Sources;
 
@@ -9,38 +8,22 @@ internal static class SshHostKeyReader
 {
     private static readonly TimeSpan ScanTimeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>Returns the name and the port that the user's ssh configuration gives to a target.</summary>
-    public static async Task<(string Host, string Port)> ResolveAsync(
-        SshTarget target,
-        SshSettings settings,
-        CancellationToken ct
-    )
-    {
-        var config = await SshProgram.RunAsync(
-            "ssh",
-            ["-G", .. settings.BuildArguments(target)],
-            null,
-            ScanTimeout,
-            ct
-        );
-        return (
-            FindConfigValue(config.Output, "hostname") ?? target.Host,
-            FindConfigValue(config.Output, "port") ?? (target.Port ?? 22).ToString(CultureInfo.InvariantCulture)
-        );
-    }
-
     /// <returns>
     /// Lines of a known_hosts file without the name: the algorithm and the key. Empty if no server responds.
     /// </returns>
     public static async Task<IReadOnlyList<string>> FetchKeysAsync(
         SshTarget target,
         SshSettings settings,
+        IReadOnlyList<string> fingerprints,
         CancellationToken ct
     )
     {
-        var (host, port) = await ResolveAsync(target, settings, ct);
-        var scan = await SshProgram.RunAsync("ssh-keyscan", ["-T", "10", "-p", port, host], null, ScanTimeout, ct);
-        return SshHostKey.ParseScan(scan.Output);
+        var config = await SshConfig.ReadAsync(target, settings, ct);
+        return await SshHostKey.ScanAsync(fingerprints, async types =>
+        {
+            string[] arguments = ["-T", "10", "-t", types, "-p", config.Port, config.Host];
+            return (await SshProgram.RunAsync("ssh-keyscan", arguments, null, ScanTimeout, ct)).Output;
+        });
     }
 
     /// <summary>Makes ssh accept only the host key with one of these fingerprints.</summary>
@@ -54,10 +37,8 @@ internal static class SshHostKeyReader
         CancellationToken ct
     )
     {
-        var shown = await FetchKeysAsync(target, settings, ct);
-        var key = shown.FirstOrDefault(k =>
-            fingerprints.Any(expected => SshHostKey.ComputeFingerprint(k) == expected.TrimEnd('='))
-        )
+        var shown = await FetchKeysAsync(target, settings, fingerprints, ct);
+        var key = SshHostKey.Find(shown, fingerprints)
             ?? throw new CliException(
                 ExitCode.Error,
                 shown.Count == 0
@@ -69,7 +50,4 @@ internal static class SshHostKeyReader
         await File.WriteAllTextAsync(file, $"{SshSettings.HostAlias} {key}\n", ct);
         return settings with { KnownHosts = file };
     }
-
-    private static string? FindConfigValue(string config, string key) =>
-        config.Split('\n').Select(l => l.Split(' ', 2)).FirstOrDefault(w => w.Length == 2 && w[0] == key)?[1].Trim();
 }

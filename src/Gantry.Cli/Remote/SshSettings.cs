@@ -26,6 +26,9 @@ internal sealed record SshSettings(
 
     private static readonly string[] NotChecking = ["no", "off", "accept-new"];
 
+    /// <summary>The socket of a connection that all runs of ssh share; null if each makes its own.</summary>
+    public string? ControlPath { get; init; }
+
     /// <exception cref="CliException">An option would accept the machine's host key without checking it.</exception>
     public void Validate()
     {
@@ -83,6 +86,10 @@ internal sealed record SshSettings(
             all.AddRange("-i", Identity, "-o", "IdentitiesOnly=yes");
         foreach (var option in Options)
             all.AddRange("-o", option);
+
+        // ssh uses the first value of an option, so the user's take precedence.
+        if (ControlPath is not null)
+            all.AddRange("-o", "ControlMaster=auto", "-o", $"ControlPath={ControlPath}", "-o", "ControlPersist=60");
         if (target.Port is { } port)
             all.AddRange("-p", port.ToString(CultureInfo.InvariantCulture));
         return [.. all, "--", target.Login];

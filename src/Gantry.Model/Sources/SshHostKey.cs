@@ -5,8 +5,27 @@ namespace Gantry.Model.Sources;
 /// <summary>Reads the host keys of SSH servers. A key is <c>ALGORITHM BASE64</c>, as in a known_hosts file.</summary>
 public static class SshHostKey
 {
-    /// <param name="scan">The output of ssh-keyscan.</param>
-    public static IReadOnlyList<string> ParseScan(string scan) =>
+    /// <summary>
+    /// Reads a server's keys until it has one with an expected fingerprint. ssh-keyscan connects once for each type, and
+    /// its five default types would use up what <c>ufw limit</c> allows.
+    /// </summary>
+    /// <param name="fingerprints">With none, any key is enough.</param>
+    /// <param name="scan">Returns the output of ssh-keyscan for a value of its option <c>-t</c>.</param>
+    public static async Task<IReadOnlyList<string>> ScanAsync(
+        IReadOnlyList<string> fingerprints,
+        Func<string, Task<string>> scan
+    )
+    {
+        var keys = ParseScan(await scan("ed25519"));
+        var isEnough = fingerprints.Count == 0 ? keys.Count > 0 : Find(keys, fingerprints) is not null;
+        return isEnough ? keys : [.. keys, .. ParseScan(await scan("ecdsa,rsa"))];
+    }
+
+    /// <returns>Null if no key has one of the fingerprints.</returns>
+    public static string? Find(IReadOnlyList<string> keys, IReadOnlyList<string> fingerprints) =>
+        keys.FirstOrDefault(key => fingerprints.Any(expected => ComputeFingerprint(key) == expected.TrimEnd('=')));
+
+    private static IReadOnlyList<string> ParseScan(string scan) =>
         [
             .. scan.Split('\n')
                 .Where(line => !line.StartsWith('#'))

@@ -7,7 +7,6 @@ using Gantry.Cli.Commands.Users;
 using Gantry.Cli.Output;
 using Gantry.Cli.Remote;
 using Gantry.Client.Routes;
-using Gantry.Host.Files;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Nodes;
@@ -47,21 +46,14 @@ internal static class ClusterInitCommand
                 var (ssh, request) = (install.ReadSshSettings(context), await install.ReadAsync(context, ct));
 
                 // All machines are checked before the first is changed.
-                using var folder = new WorkFolder("ssh");
+                await using var connections = new SshConnections(context.Time);
                 List<Machine> machines = [];
                 foreach (var (index, target) in parsed.Index())
                 {
-                    var settings = context.GetAll(install.HostKeys) is [_, ..] keys
-                        ? await SshHostKeyReader.AcceptAsync(target, ssh, keys, folder.FullPath, ct)
-                        : ssh;
+                    var shell = await connections.OpenAsync(target, ssh, context.GetAll(install.HostKeys), ct);
                     var options = request with { IsManager = index < (parsed.Count < ManagerCount ? 1 : ManagerCount) };
-                    var installer = await MachineInstaller.InspectAsync(
-                        context,
-                        new RemoteShell(target, settings),
-                        options,
-                        ct
-                    );
-                    var (host, _) = await SshHostKeyReader.ResolveAsync(target, settings, ct);
+                    var installer = await MachineInstaller.InspectAsync(context, shell, options, ct);
+                    var host = (await SshConfig.ReadAsync(target, ssh, ct)).Host;
                     machines.Add(
                         new Machine(
                             host,

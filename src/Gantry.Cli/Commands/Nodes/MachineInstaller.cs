@@ -84,7 +84,7 @@ internal sealed class MachineInstaller(
             PrintStep("binary", "kept; to replace it, use gantry cluster upgrade");
         if (request.IsManager)
             await EnsureProgramsAsync(ct);
-        if (machine.HasActiveUfw)
+        if (machine.Firewall.Length > 0)
             await OpenFirewallAsync(ct);
         if (request.Settings.Count == 0)
             return;
@@ -128,7 +128,7 @@ internal sealed class MachineInstaller(
     {
         if (context.IsQuiet)
             return;
-        context.Printer.WriteLine($"{step, -8}{TerminalTextSanitizer.Sanitize(text)}");
+        context.Printer.WriteLine($"{step, -7} {TerminalTextSanitizer.Sanitize(text)}");
         context.Printer.Flush();
     }
 
@@ -275,9 +275,9 @@ internal sealed class MachineInstaller(
         ];
         ports = [.. ports.Where(port => char.IsAsciiDigit(port[0]))];
         if (!context.IsDryRun)
-            await RunAsync(RemoteScript.OpenFirewall, ports, "", "", ct);
+            await RunAsync(RemoteScript.OpenFirewall, [machine.Firewall, .. ports], "", "", ct);
         PrintStep(
-            "ufw",
+            machine.Firewall,
             $"{(context.IsDryRun ? "would allow" : "allows")} {string.Join(", ", ports)}, and DNS from containers"
         );
     }

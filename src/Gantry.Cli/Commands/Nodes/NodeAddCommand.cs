@@ -3,7 +3,6 @@ using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Output;
 using Gantry.Cli.Remote;
 using Gantry.Client.Routes;
-using Gantry.Host.Files;
 
 namespace Gantry.Cli.Commands.Nodes;
 
@@ -70,13 +69,12 @@ internal static class NodeAddCommand
         CancellationToken ct
     )
     {
-        using var folder = new WorkFolder("ssh");
-        if (hostKeys.Count > 0)
-            settings = await SshHostKeyReader.AcceptAsync(target, settings, hostKeys, folder.FullPath, ct);
+        await using var connections = new SshConnections(context.Time);
+        var shell = await connections.OpenAsync(target, settings, hostKeys, ct);
 
         // Contact the cluster first, so that nothing is changed on the machine if the cluster does not respond.
         var nodes = (await context.Api.CallAsync(NodeApi.List, ct)).Items;
-        var machine = await MachineInstaller.InspectAsync(context, new RemoteShell(target, settings), request, ct);
+        var machine = await MachineInstaller.InspectAsync(context, shell, request, ct);
         var installer = new RemoteNodeInstaller(context, machine);
         installer.Validate(nodes);
         if (await installer.RunAsync(ct) is not { } node)

@@ -29,7 +29,13 @@ if [ -d /run/systemd/system ]; then echo systemd=yes; fi
 if have nft && have wg; then echo tools=yes; fi
 if have git && have ssh && ldconfig -p 2>/dev/null | grep -q libsqlite3.so.0; then echo manager_tools=yes; fi
 if [ -e /snap/bin/docker ] || [ -e /var/lib/snapd/snap/bin/docker ]; then echo snap=yes; fi
-if have ufw && as_root env LC_ALL=C ufw status 2>/dev/null | grep -qx 'Status: active'; then echo ufw=yes; fi
+if have ufw && as_root env LC_ALL=C ufw status 2>/dev/null | grep -qx 'Status: active'; then
+  echo firewall=ufw
+elif have firewall-cmd && as_root firewall-cmd --state >/dev/null 2>&1; then
+  echo firewall=firewalld
+elif [ -e /etc/iptables/rules.v4 ] && as_root iptables -w -S INPUT 2>/dev/null | grep -Eq '^-(P INPUT|A INPUT -j) (DROP|REJECT)'; then
+  echo firewall=iptables
+fi
 # Behind NAT, this is the machine's own address, and not the one that the client has dialled.
 echo "address=$(echo "${SSH_CONNECTION:-}" | cut -d ' ' -f 3)"
 echo "engine=$(as_root docker version --format '{{.Server.Version}}' 2>/dev/null || true)"

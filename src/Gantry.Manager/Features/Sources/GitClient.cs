@@ -40,19 +40,21 @@ internal sealed class GitClient(
     /// <summary>The allow rules of the source. They name the other repositories that may be read with its credentials.</summary>
     public IReadOnlyList<string> AllowRules { get; init; } = [];
 
-    /// <summary>Returns the keys of an SSH server, each as <c>ALGORITHM BASE64</c>.</summary>
-    public static async Task<IReadOnlyList<string>> ScanHostKeysAsync(
+    /// <summary>Returns keys of an SSH server, each as <c>ALGORITHM BASE64</c>.</summary>
+    /// <param name="fingerprints">See <see cref="SshHostKey.ScanAsync"/>.</param>
+    public static Task<IReadOnlyList<string>> ScanHostKeysAsync(
         GitUrl url,
+        IReadOnlyList<string> fingerprints,
         TimeProvider time,
         CancellationToken ct
-    )
-    {
-        var start = new ProcessStartInfo(
-            FindProgram("ssh-keyscan", "openssh-client"),
-            ["-T", "5", "-p", $"{url.Port ?? 22}", url.Host.Trim('[', ']')]
-        );
-        return SshHostKey.ParseScan((await ChildProcess.RunAsync(start, Stream.Null, ScanTimeout, time, ct)).Output);
-    }
+    ) => SshHostKey.ScanAsync(fingerprints, async types =>
+        {
+            var start = new ProcessStartInfo(
+                FindProgram("ssh-keyscan", "openssh-client"),
+                ["-T", "5", "-t", types, "-p", $"{url.Port ?? 22}", url.Host.Trim('[', ']')]
+            );
+            return (await ChildProcess.RunAsync(start, Stream.Null, ScanTimeout, time, ct)).Output;
+        });
 
     /// <summary>Asks the server where a branch or a tag points, without downloading anything.</summary>
     /// <param name="name">A short or a full name; null for the default branch.</param>

@@ -464,8 +464,9 @@ internal sealed partial class SourceOperations(
             return pinned;
         try
         {
-            var keys = await GitClient.ScanHostKeysAsync(url, time, ct);
-            return keys.FirstOrDefault(key => SshHostKey.ComputeFingerprint(key) == fingerprint?.TrimEnd('='))
+            string[] expected = fingerprint is null ? [] : [fingerprint];
+            var keys = await GitClient.ScanHostKeysAsync(url, expected, time, ct);
+            return SshHostKey.Find(keys, expected)
                 ?? throw ApiProblemFactory.CreateRefused(
                     SshHostKey.GetPreferredFingerprint(keys) is { } shown
                         ? $"The host key of {url.Authority} {(fingerprint is null ? "is not pinned" : "has another fingerprint")}. Compare it with the one that the server's owner publishes, and then pass: --git-host-key {shown}"
