@@ -27,6 +27,12 @@ internal sealed class GitServer : IAsyncDisposable
     /// <summary>The password that each request needs; null if none.</summary>
     public string? Token { get; set; }
 
+    /// <summary>The name that goes with the <see cref="Token"/>.</summary>
+    public string User { get; set; } = "git";
+
+    /// <summary>Whether it serves a repository only under its name with <c>.git</c>, and redirects there, as GitLab does.</summary>
+    public bool NeedsGitSuffix { get; set; }
+
     /// <summary>Where all requests are redirected to; null if they are served.</summary>
     public string? Redirect { get; set; }
 
@@ -111,13 +117,25 @@ internal sealed class GitServer : IAsyncDisposable
         );
     }
 
+    private string RemoveSuffix(string path) =>
+        NeedsGitSuffix ? path.Replace(".git/", "/", StringComparison.Ordinal) : path;
+
+    private string? FindRedirect(string path)
+    {
+        if (Redirect is not null)
+            return $"{Redirect}{path}";
+        var lacksSuffix = NeedsGitSuffix && RemoveSuffix(path) == path;
+        return lacksSuffix ? path.Replace("/info/refs", ".git/info/refs", StringComparison.Ordinal) : null;
+    }
+
     private async Task ServeAsync(HttpContext http)
     {
         Interlocked.Increment(ref _requests);
         var request = http.Request;
-        if (Redirect is not null)
+        var path = request.Path.Value!;
+        if (FindRedirect(path) is { } target)
         {
-            http.Response.Redirect($"{Redirect}{request.Path}{request.QueryString}");
+            http.Response.Redirect($"{target}{request.QueryString}");
             return;
         }
 
@@ -130,7 +148,7 @@ internal sealed class GitServer : IAsyncDisposable
         if (
             Token is not null
             && request.Headers.Authorization
-                != $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"git:{Token}"))}"
+                != $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{User}:{Token}"))}"
         )
         {
             (http.Response.StatusCode, http.Response.Headers.WWWAuthenticate) = (401, "Basic");
@@ -148,7 +166,7 @@ internal sealed class GitServer : IAsyncDisposable
                 ["HTTP_CONTENT_ENCODING"] = request.Headers.ContentEncoding,
                 ["CONTENT_TYPE"] = request.ContentType,
                 ["REQUEST_METHOD"] = request.Method,
-                ["PATH_INFO"] = request.Path,
+                ["PATH_INFO"] = RemoveSuffix(path),
                 ["QUERY_STRING"] = request.QueryString.Value?.TrimStart('?'),
             },
         };

@@ -244,6 +244,9 @@ public sealed class UntrustedRepositoryTests
     [InlineData("file:///srv/shop", null)]
     [InlineData("/srv/shop", null)]
     [InlineData("git@-host:shop", null)]
+    [InlineData("https://ana%3Asecret@host/shop", null)]
+    [InlineData("https://ana%0A@host/shop", null)]
+    [InlineData("ssh://other%2F@host/shop", null)]
     public void Only_https_and_ssh_addresses_without_a_password_are_accepted(string url, string? authority) =>
         Assert.Equal(authority, GitUrl.TryParse(url)?.Authority);
 }

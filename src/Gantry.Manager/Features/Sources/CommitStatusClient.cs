@@ -85,8 +85,11 @@ internal sealed class CommitStatusClient(string token, TimeProvider time)
             return;
 
         var code = (int)response.StatusCode;
+        var requirement = api.IsGitLab
+            ? "has the scope api and, for a protected branch, a role that may merge into it, usually Maintainer"
+            : "may write statuses";
         var advice = code is 401 or 403 or 404
-            ? $" Check that the token may write statuses, and replace it with: gantry source update {stack} --status-token-file FILE"
+            ? $" Check that the token {requirement}, and replace it with: gantry source update {stack} --status-token-file FILE"
             : "";
         throw new GitException($"{new Uri(api.RepositoryUrl).Host} answered with status {code}.{advice}")
         {

@@ -68,12 +68,8 @@ internal sealed class GitClient(
 
         // An annotated tag lists its commit under a second name.
         var wanted = refs.Concat(refs.Select(reference => reference + "^{}"));
-        var listed = await RunAsync(
-            repository: null,
-            origin,
-            ["ls-remote", .. name is null ? [] : (string[])["--heads", "--tags"], "--", origin.Text, .. wanted],
-            ct
-        );
+        string[] command = name is null ? ["ls-remote"] : ["ls-remote", "--heads", "--tags"];
+        var listed = await RunRemoteAsync(repository: null, origin, command, [.. wanted], ct);
         var commits = listed
             .Split('\n')
             .Select(line => line.Split('\t'))
@@ -95,9 +91,15 @@ internal sealed class GitClient(
     public async Task<(Dictionary<string, string> Commits, string? Default)> ListBranchesAsync(CancellationToken ct)
     {
         const string DefaultPrefix = $"ref: {BranchPrefix}";
-        string[] arguments = ["ls-remote", "--symref", "--", origin.Text, "HEAD", $"{BranchPrefix}*"];
+        var listed = await RunRemoteAsync(
+            repository: null,
+            origin,
+            ["ls-remote", "--symref"],
+            ["HEAD", $"{BranchPrefix}*"],
+            ct
+        );
         var (commits, defaultBranch) = (new Dictionary<string, string>(), (string?)null);
-        foreach (var line in (await RunAsync(repository: null, origin, arguments, ct)).Split('\n'))
+        foreach (var line in listed.Split('\n'))
         {
             if (line.Split('\t') is not [var target, var name])
                 continue;
@@ -122,13 +124,13 @@ internal sealed class GitClient(
         string[] fetch = ["fetch", "--quiet", "--no-tags"];
         try
         {
-            await RunAsync(repository, url, [.. fetch, "--depth=1", "--", url.Text, revision], ct);
+            await RunRemoteAsync(repository, url, [.. fetch, "--depth=1"], [revision], ct);
         }
         catch (GitException ex) when (ex.Message.Contains("unadvertised object", StringComparison.Ordinal))
         {
             // With git's first protocol, which a stock SSH server speaks, only the tip of a branch or a tag can be requested.
             string[] all = ["refs/heads/*:refs/heads/*", "refs/tags/*:refs/tags/*"];
-            await RunAsync(repository, url, [.. fetch, "--", url.Text, .. all], ct);
+            await RunRemoteAsync(repository, url, fetch, all, ct);
             await RunAsync(repository, null, ["cat-file", "-t", revision], ct);
             Folder.Write($"{repository}/FETCH_HEAD", $"{revision}\n");
         }
@@ -155,6 +157,26 @@ internal sealed class GitClient(
         ?? throw new GitException(
             $"The leading manager lacks {name}. Install it on each manager: apt-get install {package}"
         );
+
+    // GitLab redirects the address that a browser shows to the one with ".git". That is on the same server, wherever the
+    // redirect leads.
+    private async Task<string> RunRemoteAsync(
+        string? repository,
+        GitUrl url,
+        string[] command,
+        string[] refs,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            return await RunAsync(repository, url, [.. command, "--", url.Text, .. refs], ct);
+        }
+        catch (GitException ex) when (ex.IsRedirect && url.FindTextWithSuffix() is { } withSuffix)
+        {
+            return await RunAsync(repository, url, [.. command, "--", withSuffix, .. refs], ct);
+        }
+    }
 
     // The shell sets the limits. Its redirections put the output under the limit for files as well.
     private async Task<string> RunAsync(string? repository, GitUrl? url, string[] arguments, CancellationToken ct)
@@ -276,20 +298,22 @@ internal sealed class GitClient(
         // The server's own message may repeat the credentials.
         if (credentials.Token is { } token)
             text = new SecretRedactor([token, $"{origin.User ?? "git"}:{token}"]).Redact(text);
+        var isRedirect = Has("returned error: 30");
         var reason = text switch
         {
             _ when isDenied =>
-                "The server refuses the access token, or needs one. Pass it with --git-token-file, to 'gantry source update' if the stack follows the repository already.",
+                "The server refuses the access token, or needs one. Pass it with --git-token-file, to 'gantry source update' if the stack follows the repository already. A deploy token also needs its user name in the URL: https://NAME@HOST/PATH",
             _ when Has("Host key verification failed") =>
                 "The server's host key is not the pinned one. If it was replaced, pass the new fingerprint to 'gantry source update' with --git-host-key.",
             _ when Has("Load key") =>
                 "ssh cannot read the key. Pass the file of the private key with --git-key-file, not the one that ends in .pub.",
             _ when Has("Permission denied (publickey") =>
                 "The server refuses the SSH key, or the key has a passphrase. Use a key without one, and add its public half to the repository as a deploy key.",
-            _ when Has("returned error: 30") => "The server redirects. Use the URL that it redirects to.",
+            _ when isRedirect =>
+                "The server redirects, as it does for a repository that was renamed or moved. Use the address that it shows for cloning.",
             _ => $"git: {text[..Math.Min(text.Length, MaxErrorLength)]}",
         };
-        return new GitException($"Cannot read {url ?? origin}. {reason}");
+        return new GitException($"Cannot read {url ?? origin}. {reason}") { IsRedirect = isRedirect };
 
         bool Has(string part) => text.Contains(part, StringComparison.Ordinal);
     }

@@ -8,6 +8,7 @@ namespace Gantry.Manager.Features.Sources;
 /// taken for an option.
 /// </summary>
 /// <param name="Scheme"><c>https</c>, <c>ssh</c>, or <c>http</c> for a loopback address.</param>
+/// <param name="User">Without percent-encoding.</param>
 /// <param name="Host">In lower case. An IPv6 address has its brackets.</param>
 internal sealed partial record GitUrl(string Text, string Scheme, string? User, string Host, int? Port, string Path)
 {
@@ -27,12 +28,17 @@ internal sealed partial record GitUrl(string Text, string Scheme, string? User, 
         var url = new GitUrl(
             text,
             Find("scheme") ?? "ssh",
-            Find("user"),
+            Find("user") is { } user ? Uri.UnescapeDataString(user) : null,
             Find("host")!.ToLowerInvariant(),
             Find("port") is { } port ? int.Parse(port, CultureInfo.InvariantCulture) : null,
             Find("path")!
         );
-        return url is { Scheme: "http", IsLoopback: false } ? null : url;
+        if (url is { Scheme: "http", IsLoopback: false })
+            return null;
+
+        // git decodes an SSH URL before it looks for the host. In Basic authentication, a colon begins the password.
+        var isEncoded = url.User != Find("user");
+        return isEncoded && (url.IsSsh || url.User!.Any(c => c == ':' || char.IsControl(c))) ? null : url;
 
         string? Find(string group) => match.Groups[group] is { Success: true } found ? found.Value : null;
     }
@@ -54,9 +60,13 @@ internal sealed partial record GitUrl(string Text, string Scheme, string? User, 
         return TryParse(Text[..^Path.Length] + string.Join('/', parts));
     }
 
+    /// <summary>Returns the address with <c>.git</c> at its end; null if it has that already.</summary>
+    public string? FindTextWithSuffix() =>
+        Path.TrimEnd('/').EndsWith(".git", StringComparison.Ordinal) ? null : $"{Text.TrimEnd('/')}.git";
+
     public override string ToString() => Text;
 
-    private const string UserPattern = "(?<user>[A-Za-z0-9_][A-Za-z0-9._-]*)@";
+    private const string UserPattern = "(?<user>[A-Za-z0-9_]([A-Za-z0-9._~+-]|%[0-9A-Fa-f]{2})*)@";
     private const string HostPattern = @"(?<host>[A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9A-Fa-f:]+\])";
 
     [GeneratedRegex(
