@@ -90,6 +90,27 @@ public sealed class SourceImageTests
     }
 
     [Fact]
+    public async Task A_commit_that_waits_no_longer_asks_for_an_image_that_has_arrived()
+    {
+        await using var shop = await StartAsync("services: {web: {image: 'app:main'}}");
+        await shop.Git.CommitAsync(
+            "two",
+            [("compose.yaml", "services: {web: {image: 'app:2'}, jobs: {image: 'jobs:2'}}")]
+        );
+        await shop.PollAsync();
+        shop.PushImage("app:2", "2");
+        await shop.PollAsync();
+        var engine = shop.Cluster["one"].Engine;
+        var before = engine.ServedManifests;
+
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(before, engine.ServedManifests);
+        shop.PushImage("jobs:2", "2");
+        Assert.Equal("current", (await shop.PollAsync()).State);
+    }
+
+    [Fact]
     public async Task With_pull_policy_always_a_commit_waits_for_the_registry_and_takes_its_new_image()
     {
         await using var shop = await StartAsync("services: {web: {build: ., image: 'app:main', pull_policy: always}}");

@@ -172,12 +172,13 @@ internal sealed class SourcePoller(
             );
     }
 
-    // A commit that waits is downloaded again only when its images are there, or its time is over.
+    // A commit that waits is downloaded again only when one of its images has arrived, or its time is over. It then waits
+    // for the others alone: Docker Hub counts each look-up of an image that exists as a pull.
     private async Task<bool> IsDueAsync(GitSource source, string commit, CancellationToken ct) =>
         source.Commit?.Id != commit
         || source is { HasNewSettings: true } or { Build.Stage: CommitBuildStage.Deferred }
         || source.FindDeadline() <= time.GetUtcNow()
-        || (source.Wait is { } wait && (await images.FindAsync(wait.Images, source.Stack, [], ct)).Problems.Count == 0);
+        || (source.Wait is { } wait && (await images.FindAsync(wait.Images, source.Stack, [], ct)).Digests.Count > 0);
 
     private Task RecordAsync(GitSource source, Exception failure, string? commit, CancellationToken ct)
     {

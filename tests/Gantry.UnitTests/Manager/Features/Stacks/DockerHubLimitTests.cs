@@ -8,6 +8,7 @@ public sealed class DockerHubLimitTests
     [Theory]
     [InlineData("app", "*/15 * * * *", false, true)]
     [InlineData("app", "*/15 * * * *", true, false)]
+    [InlineData("app", "*/5 * * * *", true, true)]
     [InlineData("app", "@hourly", false, false)]
     [InlineData("ghcr.io/acme/app", "*/15 * * * *", false, false)]
     public async Task A_deploy_warns_if_the_checks_of_all_stacks_exceed_the_limit(
@@ -30,7 +31,8 @@ public sealed class DockerHubLimitTests
                 .EnsureSuccessStatusCode()
                 .Dispose();
 
-        Assert.False(await WarnsAsync("blog", images: 3));
+        var isFrequent = schedule == "*/5 * * * *";
+        Assert.False(await WarnsAsync("blog", images: isFrequent ? 2 : 3));
         Assert.Equal(warns, await WarnsAsync("shop", images: 2));
 
         async Task<bool> WarnsAsync(string stack, int images)
@@ -42,7 +44,7 @@ public sealed class DockerHubLimitTests
             var body = await response
                 .EnsureSuccessStatusCode()
                 .Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
-            return body.Contains("120 times in 6 hours", StringComparison.Ordinal);
+            return body.Contains($"{(isFrequent ? 288 : 120)} times in 6 hours", StringComparison.Ordinal);
         }
     }
 }
