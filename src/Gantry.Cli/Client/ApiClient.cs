@@ -195,6 +195,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         while (true)
         {
             ApiAddress? address = null;
+            var token = target.JobTokens is { } tokens ? await tokens.GetAsync(time, warn, ct) : target.Token;
             try
             {
                 var addresses = retries.GetAddresses();
@@ -203,7 +204,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
                     CanFailOver = addresses.Count > 1 && !call.IsUpgrade,
                 };
                 (address, var stream) = await connector.OpenAsync(ct);
-                return await read(await SendOnceAsync(call, address, stream, ct), ct);
+                return await read(await SendOnceAsync(call, token, address, stream, ct), ct);
             }
             catch (CliException ex)
             {
@@ -214,12 +215,13 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
 
     private async Task<HttpExchange> SendOnceAsync(
         ApiRequest call,
+        string? token,
         ApiAddress address,
         Stream stream,
         CancellationToken ct
     )
     {
-        using var request = CreateRequest(call, address);
+        using var request = CreateRequest(call, token, address);
         HttpExchange? answer = null;
         try
         {
@@ -289,14 +291,14 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
             ? $"{RequestSignature.Sign(key, request.Method.Method, request.Path, request.Body ?? [], GetSignatureTime())}"
             : $"Bearer {token}";
 
-    private HttpRequestMessage CreateRequest(ApiRequest call, ApiAddress address)
+    private HttpRequestMessage CreateRequest(ApiRequest call, string? token, ApiAddress address)
     {
         var request = HttpExchange.CreateRequest(
             call,
             address is ApiAddress.Https https ? https.Authority : "localhost"
         );
         request.Headers.TryAddWithoutValidation("User-Agent", $"gantry/{ProductVersion.Text}");
-        if (target.Token is { } token && (address is ApiAddress.Https || target.IsTokenFromEnvironment))
+        if (token is not null && (address is ApiAddress.Https || target.IsTokenFromEnvironment))
             request.Headers.TryAddWithoutValidation("Authorization", BuildAuthorization(token, call));
 
         return request;

@@ -22,6 +22,9 @@ internal sealed record ApiClientConfiguration(
     /// </summary>
     public Action<string>? KeepAuthority { get; init; }
 
+    /// <summary>Renews <see cref="Token"/>. Null unless that is the token of a CI job which can get new ones.</summary>
+    public JobTokenSource? JobTokens { get; init; }
+
     /// <summary>Finds the CA if none is given. Null if the token cannot do that.</summary>
     public TokenTrust? Trust { get; init; }
 

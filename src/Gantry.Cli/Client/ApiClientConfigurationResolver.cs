@@ -50,7 +50,12 @@ internal static class ApiClientConfigurationResolver
     private static ApiClientConfiguration WithToken(ApiClientConfiguration target, Func<string, string?> getVariable)
     {
         if (getVariable("GANTRY_TOKEN")?.Trim() is { Length: > 0 } token)
-            target = target with { Token = token, IsTokenFromEnvironment = true };
+            target = target with
+            {
+                Token = token,
+                IsTokenFromEnvironment = true,
+                JobTokens = JobTokenSource.Find(token, getVariable),
+            };
         if (target.Token?.Any(c => c is <= ' ' or > '~') == true)
             throw CliException.CreateUsageError(
                 "The token contains invalid characters.",

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Gantry.Client.Routes;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -20,6 +21,7 @@ internal sealed class JwtAuthenticator(StateStore store, DeniedRequestRecorder d
     /// <summary>Every JWT begins with <c>{"</c> in base64.</summary>
     private const string Prefix = "Bearer eyJ";
 
+    private static readonly string UploadRoute = $"GET {ImageApi.Upload.Path}";
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(1);
 
     private readonly Lazy<HttpClient> _http = new(() =>
@@ -57,6 +59,9 @@ internal sealed class JwtAuthenticator(StateStore store, DeniedRequestRecorder d
             );
         var groups = user.Groups.Select(store.Current.FindUserGroup).ToList();
 
+        // A large image can take longer than any token of a CI job lasts, and its upload cannot go on with another.
+        var endsAtExpiry = http.GetEndpoint()?.DisplayName != UploadRoute;
+
         // Limited: a token that it created would outlive it.
         http.Features.Set(
             new AuthenticatedCaller(
@@ -72,7 +77,7 @@ internal sealed class JwtAuthenticator(StateStore store, DeniedRequestRecorder d
         bool HasLostAccess()
         {
             var state = store.Current;
-            return HasExpired(token)
+            return (endsAtExpiry && HasExpired(token))
                 || state.FindUser(user.Name) != user
                 || !user.Groups.Select(state.FindUserGroup).SequenceEqual(groups);
         }
