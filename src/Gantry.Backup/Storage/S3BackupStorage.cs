@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
@@ -136,6 +137,10 @@ public sealed class S3BackupStorage : IBackupStorage, IDisposable
         CancellationToken ct
     )
     {
+#pragma warning disable CA5351 // A bucket with Object Lock requires a checksum, and this is the one that all providers know.
+        var checksum = await MD5.HashDataAsync(part, ct);
+#pragma warning restore CA5351
+        part.Position = 0;
         var request = new UploadPartRequest
         {
             BucketName = _bucket,
@@ -143,6 +148,7 @@ public sealed class S3BackupStorage : IBackupStorage, IDisposable
             UploadId = uploadId,
             PartNumber = number,
             InputStream = part,
+            MD5Digest = Convert.ToBase64String(checksum),
             UseChunkEncoding = false,
         };
         return (await TranslateErrorsAsync(path, _s3.UploadPartAsync(request, ct))).ETag;

@@ -3,7 +3,8 @@ using Gantry.Host.Streams;
 namespace Gantry.Backup.Storage;
 
 /// <summary>
-/// Uploads what is written to it in parts, because the size of an archive is not known before its end.
+/// Uploads what is written to it in parts, because the size of an archive is not known before its end. All but the last
+/// have the same size, which Cloudflare R2 requires.
 /// </summary>
 /// <param name="send">Sends the part with this number, from 1, and returns its tag.</param>
 internal sealed class S3MultipartUpload(Func<int, Stream, Task<string>> send) : UnseekableStream
@@ -19,9 +20,15 @@ internal sealed class S3MultipartUpload(Func<int, Stream, Task<string>> send) : 
         CancellationToken cancellationToken = default
     )
     {
-        await _part.WriteAsync(buffer, cancellationToken);
-        if (_part.Length >= PartBytes)
-            await SendAsync();
+        while (!buffer.IsEmpty)
+        {
+            // A full part waits for more data, so that the last one is not empty.
+            if (_part.Length == PartBytes)
+                await SendAsync();
+            var count = Math.Min(buffer.Length, PartBytes - (int)_part.Length);
+            await _part.WriteAsync(buffer[..count], cancellationToken);
+            buffer = buffer[count..];
+        }
     }
 
     public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
