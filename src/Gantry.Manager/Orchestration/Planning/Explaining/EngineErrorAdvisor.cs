@@ -85,7 +85,9 @@ internal static partial class EngineErrorAdvisor
     [GeneratedRegex("[Uu]nknown (or invalid )?runtime (specified|name)")]
     private static partial Regex RuntimeRegex();
 
-    [GeneratedRegex("could not select device driver")]
+    [GeneratedRegex(
+        "could not select device driver|failed to discover GPU vendor|CDI spec not found|unresolvable CDI devices"
+    )]
     private static partial Regex DeviceDriverRegex();
 
     [GeneratedRegex("bind source path does not exist")]

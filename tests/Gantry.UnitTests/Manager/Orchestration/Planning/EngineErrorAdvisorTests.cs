@@ -18,6 +18,9 @@ public sealed class EngineErrorAdvisorTests
     [InlineData("Unknown runtime specified no-such", "does not have this runtime")]
     [InlineData("unknown or invalid runtime name: no-such", "does not have this runtime")]
     [InlineData("could not select device driver \"\" with capabilities: [[gpu]]", "NVIDIA Container Toolkit")]
+    [InlineData("failed to discover GPU vendor from CDI: no known GPU vendor found", "NVIDIA Container Toolkit")]
+    [InlineData("AMD CDI spec not found", "NVIDIA Container Toolkit")]
+    [InlineData("CDI device injection failed: unresolvable CDI devices nvidia.com/gpu=all", "NVIDIA Container Toolkit")]
     [InlineData(
         "invalid mount config for type \"bind\": bind source path does not exist: /no/such/dir",
         "create_host_path: true}"
