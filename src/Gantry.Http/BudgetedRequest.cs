@@ -10,7 +10,7 @@ internal sealed class BudgetedRequest
     /// <summary>Roughly Kestrel's objects for one stream of HTTP/2.</summary>
     private const int StreamBytes = 8 << 10;
 
-    /// <summary>Without a length: the largest body that anybody may send, which is also more than a stream's window.</summary>
+    /// <summary>Without a length: more than the server keeps of a body that anybody may send, and more than a stream's window.</summary>
     private const int MaxUnknownBodyBytes = 1 << 20;
 
     private readonly HttpContext _http;

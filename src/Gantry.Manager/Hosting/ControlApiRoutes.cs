@@ -46,7 +46,7 @@ internal static class ControlApiRoutes
         var deniedRequests = app.Services.GetRequiredService<DeniedRequestRecorder>();
         var jwts = app.Services.GetRequiredService<JwtAuthenticator>();
         var refusals = new DeniedNodeRequestRecorder(store, time, log.CreateLogger<DeniedNodeRequestRecorder>());
-        var webhooks = new WebhookAuthenticator(credentials, time);
+        var webhooks = new WebhookAuthenticator(credentials, time, app.Lifetime.ApplicationStopping);
         var accessCheck = new RouteAccessCheck(authenticate, credentials, store, time, refusals.Record);
         var masking = app.Services.GetRequiredService<MaskingMiddleware>();
         var explorer = new ApiExplorer(app.Services);

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using Gantry.Http;
 using Gantry.Model.Threading;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -7,19 +9,34 @@ namespace Gantry.Manager.Transport;
 /// <summary>Reads the body of a request whose sender is not known yet.</summary>
 internal static class PublicRequestBody
 {
+    private const int BufferBytes = 16 << 10;
+
     /// <summary>Kestrel's minimum data rate is an average, so a fast start would buy an hour of silence.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Memory grows with what arrives, whatever length the client has announced.</summary>
     /// <exception cref="ApiProblemException">The body is too large.</exception>
     /// <exception cref="BadHttpRequestException">The body has not arrived in time.</exception>
-    public static async Task<byte[]> ReadAsync(HttpContext http, int maxBytes, TimeProvider time)
+    public static Task<byte[]> ReadAsync(HttpContext http, int maxBytes, TimeProvider time) =>
+        ConsumeAsync(http, maxBytes, time, ct => CopyAsync(http.Request, ct));
+
+    /// <summary>Returns the hash of the body, and keeps none of it in memory.</summary>
+    /// <inheritdoc cref="ReadAsync" path="/exception"/>
+    public static Task<byte[]> HashAsync(HttpContext http, IncrementalHash hash, int maxBytes, TimeProvider time) =>
+        ConsumeAsync(http, maxBytes, time, ct => AppendAsync(http, hash, ct));
+
+    private static async Task<byte[]> ConsumeAsync(
+        HttpContext http,
+        int maxBytes,
+        TimeProvider time,
+        Func<CancellationToken, Task<byte[]>> consume
+    )
     {
         if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
             limit.MaxRequestBodySize = maxBytes;
         try
         {
-            return await TimeoutRunner.RunAsync(Timeout, time, ct => CopyAsync(http.Request, ct), http.RequestAborted);
+            return await TimeoutRunner.RunAsync(Timeout, time, consume, http.RequestAborted);
         }
         catch (BadHttpRequestException ex) when (ex.StatusCode == StatusCodes.Status413PayloadTooLarge)
         {
@@ -45,5 +62,17 @@ internal static class PublicRequestBody
         using var body = new MemoryStream();
         await request.Body.CopyToAsync(body, ct);
         return body.ToArray();
+    }
+
+    private static async Task<byte[]> AppendAsync(HttpContext http, IncrementalHash hash, CancellationToken ct)
+    {
+        var buffer = new byte[BufferBytes];
+        while (await http.Request.Body.ReadAsync(buffer, ct) is > 0 and var count)
+        {
+            hash.AppendData(buffer, 0, count);
+            ConnectionBudget.ReportProgress(http, BufferBytes);
+        }
+
+        return hash.GetHashAndReset();
     }
 }

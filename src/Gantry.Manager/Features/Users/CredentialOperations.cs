@@ -68,13 +68,20 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
     }
 
     /// <param name="signature">HMAC-SHA-256 of the body with the text of the access key, hexadecimal.</param>
+    /// <param name="hashBody">Returns that hash. Anybody can send a large body, so it is called only for a valid key.</param>
     /// <param name="isPoll">Whether the request only starts the poll of a git source.</param>
     /// <returns>Null when the signature does not match a valid access key.</returns>
-    public Caller? Authenticate(CredentialId key, string signature, ReadOnlySpan<byte> body, bool isPoll)
+    public async Task<Caller?> AuthenticateAsync(
+        CredentialId key,
+        string signature,
+        Func<IncrementalHash, Task<byte[]>> hashBody,
+        bool isPoll
+    )
     {
         if (
             store.Current.Find(key) is not { Kind: CredentialKind.AccessKey } credential
             || (credential.IsPollOnly && !isPoll)
+            || FindCurrentCaller(key) is null
         )
             return null;
         var encoded = new EncodedCredential(
@@ -82,12 +89,13 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             credential.Id,
             Encoding.ASCII.GetString(cipher.Open([.. credential.Secret]))
         );
-        var expected = Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.ASCII.GetBytes($"{encoded}"), body));
+        using var hash = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, Encoding.ASCII.GetBytes($"{encoded}"));
+        var expected = Convert.ToHexStringLower(await hashBody(hash));
         return CryptographicOperations.FixedTimeEquals(
             Encoding.ASCII.GetBytes(expected),
             Encoding.ASCII.GetBytes(signature)
         )
-            ? UserAccessResolver.Resolve(store.Current, credential, time.GetUtcNow())
+            ? FindCurrentCaller(key)
             : null;
     }
 

@@ -13,7 +13,12 @@ namespace Gantry.Manager.Features.Users;
 /// because a captured request can be replayed.
 /// source: https://docs.github.com/webhooks/using-webhooks/validating-webhook-deliveries
 /// </summary>
-internal sealed class WebhookAuthenticator(CredentialOperations credentials, TimeProvider time)
+/// <param name="stopping">Signals that the server is shutting down.</param>
+internal sealed class WebhookAuthenticator(
+    CredentialOperations credentials,
+    TimeProvider time,
+    CancellationToken stopping
+)
 {
     public const string KeyParameter = "key";
 
@@ -29,8 +34,8 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials, Tim
     private const string Header = "X-Hub-Signature-256";
     private const string Algorithm = "sha256=";
 
-    /// <summary>Payloads list commits and packages, so they can be big for a large project.</summary>
-    private const int MaxBytes = 1 << 20;
+    /// <summary>Payloads list commits and their files. GitHub sends up to 25 MB.</summary>
+    private const int MaxBytes = 25 << 20;
 
     public async Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
@@ -53,21 +58,30 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials, Tim
         // Senders repeat a delivery whose answer they did not get. It counts once for each stack that gets it.
         http.Request.Headers[FailoverProtocol.IdempotencyKeyHeader] = $"{signature}{http.Request.Path}";
         (http.Request.Body, http.Request.ContentLength) = (Stream.Null, 0);
-        await next(http);
+
+        // GitHub waits 10 s and does not deliver again. A slow registry must not cancel the redeploy.
+        var aborted = http.RequestAborted;
+        http.RequestAborted = stopping;
+        try
+        {
+            await next(http);
+        }
+        finally
+        {
+            http.RequestAborted = aborted;
+        }
     }
 
     /// <returns>Null if the key or the signature is wrong.</returns>
     private async Task<Caller?> AuthenticateAsync(HttpContext http, string key, string signature)
     {
-        // Anybody can send a webhook, so its large body is read only for a key that exists.
-        if (
-            !RandomId.TryParse(key, out var id)
-            || !signature.StartsWith(Algorithm, StringComparison.Ordinal)
-            || credentials.FindCurrentCaller(new CredentialId(id)) is null
-        )
+        if (!RandomId.TryParse(key, out var id) || !signature.StartsWith(Algorithm, StringComparison.Ordinal))
             return null;
-        var body = await PublicRequestBody.ReadAsync(http, MaxBytes, time);
-        var isPoll = http.GetEndpoint()?.DisplayName == PollRoute;
-        return credentials.Authenticate(new CredentialId(id), signature[Algorithm.Length..], body, isPoll);
+        return await credentials.AuthenticateAsync(
+            new CredentialId(id),
+            signature[Algorithm.Length..],
+            hash => PublicRequestBody.HashAsync(http, hash, MaxBytes, time),
+            isPoll: http.GetEndpoint()?.DisplayName == PollRoute
+        );
     }
 }

@@ -100,11 +100,17 @@ public sealed class CredentialOperationsTests
             ["text"] = credentials.Authenticate(encoded),
             ["session"] = credentials.Authenticate(encoded with { Kind = CredentialKind.Session }),
             ["signature"] = credentials.Authenticate(signature, "GET", "/"),
-            ["webhook"] = credentials.Authenticate(encoded.Id, hmac, "body"u8, isPoll: false),
-            ["poll"] = credentials.Authenticate(encoded.Id, hmac, "body"u8, isPoll: true),
+            ["webhook"] = await credentials.AuthenticateAsync(encoded.Id, hmac, HashBodyAsync, isPoll: false),
+            ["poll"] = await credentials.AuthenticateAsync(encoded.Id, hmac, HashBodyAsync, isPoll: true),
         };
 
         Assert.Equal(expected.Split(' '), callers.Where(way => way.Value is not null).Select(way => way.Key));
+
+        static Task<byte[]> HashBodyAsync(IncrementalHash hash)
+        {
+            hash.AppendData("body"u8);
+            return Task.FromResult(hash.GetHashAndReset());
+        }
     }
 
     [Theory]

@@ -1,12 +1,16 @@
+using System.IO.Pipelines;
 using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Users;
 using Gantry.UnitTests.Manager.Transport;
+using Gantry.Wire;
 
 namespace Gantry.UnitTests.Manager.Features.Users;
 
@@ -44,6 +48,54 @@ public sealed class WebhookTests
     }
 
     [Fact]
+    public async Task A_delivery_may_be_as_large_as_those_of_GitHub()
+    {
+        await using var rig = await StartAsync();
+        var key = await KeyAsync(rig, "deployer:shop");
+        _newest = New;
+
+        using var response = await DeliverAsync(rig, key, Delivery.PadRight(25_000_000));
+
+        Assert.Equal(HttpStatusCode.Accepted, response.StatusCode);
+    }
+
+    [Fact]
+    public async Task A_redeploy_goes_on_when_the_sender_gives_up_before_the_registry_answers()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        await using var rig = await StartAsync();
+        var key = await KeyAsync(rig, "deployer:shop");
+        var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var registry = new Pipe();
+        rig.Worker = _ =>
+        {
+            asked.TrySetResult();
+            return registry.Reader.AsStream();
+        };
+
+        using (var sender = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified))
+        {
+            await sender.ConnectAsync(new UnixDomainSocketEndPoint(rig.SocketPath), ct);
+            var request =
+                $"POST /v1/stacks/shop/redeploy?key={key.Id} HTTP/1.1\r\nHost: localhost\r\nX-Hub-Signature-256: {ComputeSignature(key, "{}")}\r\nContent-Length: 2\r\n\r\n{{}}";
+            await sender.SendAsync(Encoding.ASCII.GetBytes(request), ct);
+            await asked.Task.WaitAsync(ct);
+
+            // The server closes its side once it has noticed.
+            sender.Shutdown(SocketShutdown.Send);
+            Task closed = sender.ReceiveAsync(new byte[1], ct).AsTask();
+            await closed.ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+            );
+        }
+
+        var answer = new NodeCommandResponse { Result = JsonElement.Parse($"\"{New}\"") };
+        await answer.WriteAsync(registry.Writer.AsStream(), ct);
+
+        await rig.WaitUntilAsync(state => state.GetServices("shop").Single().FileSpec.Container.ImageDigest == New);
+    }
+
+    [Fact]
     public async Task One_delivery_deploys_each_stack_that_gets_it()
     {
         await using var rig = await StartAsync();
@@ -76,7 +128,7 @@ public sealed class WebhookTests
         Assert.StartsWith(
             "HTTP/1.1 413 ",
             await rig.SendRawAsync(
-                $"POST /v1/stacks/shop/redeploy?key={key.Id} HTTP/1.1\r\nHost: localhost\r\nX-Hub-Signature-256: {signed}\r\nContent-Length: 2000000\r\nConnection: close\r\n\r\n"
+                $"POST /v1/stacks/shop/redeploy?key={key.Id} HTTP/1.1\r\nHost: localhost\r\nX-Hub-Signature-256: {signed}\r\nContent-Length: 27000000\r\nConnection: close\r\n\r\n"
             ),
             StringComparison.Ordinal
         );
