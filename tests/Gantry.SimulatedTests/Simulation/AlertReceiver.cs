@@ -26,15 +26,16 @@ internal sealed class AlertReceiver : IAsyncDisposable
             else if (RefusesMessages)
                 http.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
             else
-                _received.Enqueue(
-                    (await http.Request.ReadFromJsonAsync(ApiJsonContext.Default.Notification, http.RequestAborted))!
-                );
+                await ReceiveAsync(http);
         });
     }
 
     public int Heartbeats { get; private set; }
 
     public bool RefusesMessages { get; set; }
+
+    /// <summary>The messages that it always answers with status 400.</summary>
+    public Predicate<Notification> IsInvalid { get; set; } = _ => false;
 
     /// <summary>Without the repetitions that delivery allows.</summary>
     public List<Notification> Messages => [.. _received.DistinctBy(message => message.Id)];
@@ -68,4 +69,13 @@ internal sealed class AlertReceiver : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
+
+    private async Task ReceiveAsync(HttpContext http)
+    {
+        var message = await http.Request.ReadFromJsonAsync(ApiJsonContext.Default.Notification, http.RequestAborted);
+        if (IsInvalid(message!))
+            http.Response.StatusCode = StatusCodes.Status400BadRequest;
+        else
+            _received.Enqueue(message!);
+    }
 }

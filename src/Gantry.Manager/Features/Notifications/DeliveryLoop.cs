@@ -11,7 +11,7 @@ namespace Gantry.Manager.Features.Notifications;
 
 /// <summary>
 /// Sends the queue of each channel in order, and the heartbeats. Each channel has its own task, so a slow receiver delays
-/// no other. A message leaves the queue only after its receiver has accepted it.
+/// no other. A message leaves the queue only after its receiver has accepted it, or has refused it and accepted a later one.
 /// </summary>
 internal sealed class DeliveryLoop(
     StateStore store,
@@ -84,6 +84,14 @@ internal sealed class DeliveryLoop(
                 message is null && FindAlertProblem() is { } problem
                     ? new DeliveryResult(IsAccepted: false, $"The heartbeat is withheld, because {problem}.")
                     : await new NotificationSender(cipher, Time).SendAsync(channel, message, ct);
+
+            // Only a later message tells whether the receiver refuses this one or all, as it does at a wrong address.
+            for (var later = 1; later < channel.Queue.Count && result.IsContentRefused; later++)
+            {
+                message = channel.Queue[later];
+                result = await new NotificationSender(cipher, Time).SendAsync(channel, message, ct);
+            }
+
             await SaveResultAsync(channel, message, result, ct);
             if (!result.IsAccepted || channel.Queue.Count <= 1)
                 return;
@@ -146,10 +154,19 @@ internal sealed class DeliveryLoop(
         {
             if (problem is not null && problem != channel.Problem)
                 tx.AddEvent(new ClusterEvent(now, NotificationEventType.Failed, $"Channel {channel.Name}: {problem}"));
+            var refused = sent.Queue.TakeWhile(queued => queued.Id != message?.Id).ToList();
+            foreach (var dropped in refused)
+            {
+                var text =
+                    $"The message '{dropped.Alert.Title}' was dropped, because channel {channel.Name} refuses it and accepts others.";
+                tx.AddEvent(new ClusterEvent(now, NotificationEventType.Failed, text));
+            }
+
+            var done = refused.Select(dropped => dropped.Id).Append(message?.Id);
             tx.Put(
                 channel with
                 {
-                    Queue = [.. channel.Queue.Where(queued => queued.Id != message?.Id)],
+                    Queue = [.. channel.Queue.Where(queued => !done.Contains(queued.Id))],
                     Problem = problem,
                     Failures = 0,
                     RetryAt = null,

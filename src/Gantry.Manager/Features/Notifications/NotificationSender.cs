@@ -6,6 +6,7 @@ using System.Text.Json.Nodes;
 using Gantry.Manager.Crypto;
 using Gantry.Model.Api;
 using Gantry.Model.Notifications;
+using MailKit.Net.Smtp;
 using MailKit.Security;
 using MimeKit;
 
@@ -46,7 +47,16 @@ internal sealed class NotificationSender(DataKeyCipher cipher, TimeProvider time
                 timeoutCts.IsCancellationRequested
                     ? $"{channel.Host} did not respond within {Timeout.TotalSeconds:0} s."
                     : $"Cannot send to {channel.Host}: {ex.GetBaseException().Message}"
-            );
+            )
+            {
+                IsContentRefused =
+                    ex
+                        is SmtpCommandException
+                        {
+                            ErrorCode: SmtpErrorCode.MessageNotAccepted,
+                            StatusCode: >= SmtpStatusCode.CommandUnrecognized
+                        },
+            };
         }
     }
 
@@ -86,7 +96,10 @@ internal sealed class NotificationSender(DataKeyCipher cipher, TimeProvider time
         using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
         return response.IsSuccessStatusCode
             ? new(IsAccepted: true)
-            : new(IsAccepted: false, $"{channel.Host} answered with status {(int)response.StatusCode}.");
+            : new(IsAccepted: false, $"{channel.Host} answered with status {(int)response.StatusCode}.")
+            {
+                IsContentRefused = (int)response.StatusCode is 400 or 413 or 422,
+            };
     }
 
     // source: Standard Webhooks 1.0.0, "Signature scheme"
