@@ -156,8 +156,12 @@ internal sealed class NodeUninstaller(string folder, EngineAddress address, Prin
         foreach (var container in containers)
             await docker.Containers.RemoveAsync(container.Id, force: true, volumes: false, ct);
         var networks = await docker.Networks.ListAsync(FilterByCluster(clusterId), ct);
+        var removedNetworks = 0;
         foreach (var network in networks)
-            await docker.Networks.RemoveAsync(network.Id, ct);
+        {
+            if (await TryRemoveNetworkAsync(docker, network.Id, network.Name, ct))
+                removedNetworks++;
+        }
 
         await new PortRouteReconciler(
             clusterId[..RandomId.ShownLength],
@@ -167,7 +171,32 @@ internal sealed class NodeUninstaller(string folder, EngineAddress address, Prin
             await RemoveHostResourcesAsync(firstId, ct);
         if (MachineMemory.CreateFolder("/", clusterId, address) is { } memory)
             Directory.Delete(memory, recursive: true);
-        return $"{containers.Count} containers, {networks.Count} networks";
+        return $"{containers.Count} containers, {removedNetworks} networks";
+    }
+
+    // Compose takes over a network that has the name of its own. A stopped container needs it for its next start.
+    private async Task<bool> TryRemoveNetworkAsync(DockerEngine docker, string id, string name, CancellationToken ct)
+    {
+        var users = await docker.Containers.ListAsync(EngineObjectFilter.None.With("network", name), all: true, ct);
+        if (users.Count > 0)
+        {
+            var names = users.Select(user => user.Name).Order(StringComparer.Ordinal);
+            printer.WriteNote(
+                $"The network {name} is kept, because other containers use it: {string.Join(", ", names)}."
+            );
+            return false;
+        }
+
+        try
+        {
+            await docker.Networks.RemoveAsync(id, ct);
+            return true;
+        }
+        catch (EngineException ex) when (ex.Failure == EngineFailureReason.Refused)
+        {
+            printer.WriteWarning($"The network {name} is kept. {ex.Message}");
+            return false;
+        }
     }
 
     private async Task RemoveHostResourcesAsync(NodeId firstId, CancellationToken ct)

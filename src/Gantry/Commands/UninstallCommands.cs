@@ -4,6 +4,7 @@ using Gantry.Cli.Output;
 using Gantry.Hosting;
 using Gantry.Nodes;
 using Gantry.Worker.Docker;
+using Gantry.Worker.Networking;
 
 namespace Gantry.Commands;
 
@@ -62,6 +63,15 @@ internal static class UninstallCommands
                 catch (NodeException ex)
                 {
                     throw NodeProcess.ToCliException(ex);
+                }
+                catch (Exception ex) when (ex is EngineException or NetworkingException)
+                {
+                    throw new CliException(
+                        ExitCode.Error,
+                        ex.Message,
+                        "Fix the problem, then run the same command again.",
+                        ex
+                    );
                 }
             }
         );

@@ -55,9 +55,36 @@ public sealed class WorkerUninstallTests
         );
         Assert.DoesNotContain("in use", worker.Log, StringComparison.Ordinal);
 
+        // Compose takes over the network of a stack whose name its project has.
         await worker.KillAsync(ct);
+        var networks = (
+            await machine.Engine.RunDockerAsync(ct, "network", "ls", "-f", "type=custom", "--format", "{{.Name}}")
+        ).Split('\n');
+        await machine.Engine.RunDockerAsync(
+            ct,
+            "run",
+            "-d",
+            "--name=runs",
+            $"--network={networks[0]}",
+            "busybox:1.36",
+            "sleep",
+            "1d"
+        );
+        await machine.Engine.RunDockerAsync(
+            ct,
+            "create",
+            "--name=stopped",
+            $"--network={networks[1]}",
+            "busybox:1.36",
+            "true"
+        );
+
         await UninstallAsync();
 
+        await machine.Engine.RunDockerAsync(ct, "start", "stopped");
+        await machine.Engine.RunDockerAsync(ct, "exec", "runs", "true");
+        await machine.Engine.RunDockerAsync(ct, "rm", "-f", "runs", "stopped");
+        await machine.Engine.RunDockerAsync(ct, "network", "rm", networks[0], networks[1]);
         Assert.Equal("", await StateAsync());
         Assert.False(Directory.Exists(worker.DataDirectory));
         Assert.Empty(await ListSecretFilesAsync());
