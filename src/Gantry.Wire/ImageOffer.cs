@@ -21,6 +21,9 @@ public sealed record ImageOffer(string Id, long Bytes, IReadOnlyList<string> Lay
         init => field = value ?? [];
     } = [];
 
+    /// <summary>Whether the node that sends it has it from a registry.</summary>
+    public bool IsPulled { get; init; }
+
     /// <summary>The node that sends it; set by the manager.</summary>
     public NodeId? From { get; init; }
 

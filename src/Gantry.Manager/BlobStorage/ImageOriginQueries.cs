@@ -20,7 +20,7 @@ internal static class ImageOriginQueries
         {
             var copies = state.ListCopies(image);
             var isKnown = copies.Count > 0 || ImageReferenceParser.IsId(image);
-            return isKnown && copies.TrueForAll(copy => copy.Digests.Count == 0);
+            return isKnown && !copies.Exists(copy => copy.IsFromRegistry());
         }
     }
 }

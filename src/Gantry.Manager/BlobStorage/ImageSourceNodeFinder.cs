@@ -23,6 +23,6 @@ internal static class ImageSourceNodeFinder
             .Select(i => (i.NodeId, Image: i.Find(image)))
             .Where(i => i.Image is not null)
             .ToList();
-        return isOnlyIfLocal && found.Exists(i => i.Image!.Digests.Count > 0) ? [] : found.ConvertAll(i => i.NodeId);
+        return isOnlyIfLocal && found.Exists(i => i.Image!.IsFromRegistry()) ? [] : found.ConvertAll(i => i.NodeId);
     }
 }

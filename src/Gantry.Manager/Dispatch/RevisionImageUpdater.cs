@@ -20,7 +20,7 @@ internal static class RevisionImageUpdater
             var updated = revision with { ImageContent = content };
 
             // containerd's image store lists a digest also for an image that no registry has.
-            var isPinnedToNoRegistry = revision.PinnedImage is not null && image.Digests.Count == 0;
+            var isPinnedToNoRegistry = revision.PinnedImage is not null && !image.IsFromRegistry();
             tx.Put(isPinnedToNoRegistry ? updated with { PinnedImage = content, IsLocalImage = true } : updated);
         }
     }

@@ -17,7 +17,7 @@ public sealed record NodeImage(string Id, long Bytes)
         init => field = value ?? [];
     } = [];
 
-    /// <summary><c>name@sha256:…</c>; empty if it comes from no registry.</summary>
+    /// <summary><c>name@sha256:…</c>; empty unless the node has pulled it.</summary>
     public IReadOnlyList<string> Digests
     {
         get;
@@ -31,6 +31,9 @@ public sealed record NodeImage(string Id, long Bytes)
 
     /// <summary>When it was built.</summary>
     public DateTimeOffset? CreatedAt { get; init; }
+
+    /// <summary>Also true for a copy from a node that has pulled it, although that has no digests.</summary>
+    public bool IsFromRegistry() => Digests.Count > 0 || Origin == ImageOrigin.Pulled;
 
     /// <summary>The image's exact identity: its registry digest, or else that of its content.</summary>
     public string Identity => Digests is [var digest, ..] ? digest : ContentId ?? Id;
@@ -52,7 +55,7 @@ public enum ImageOrigin
 {
     Unrecognized = -1,
 
-    /// <summary>From a registry other than the cluster's.</summary>
+    /// <summary>From a registry other than the cluster's, directly or through another node.</summary>
     Pulled,
 
     /// <summary>From a client, another node or the cluster's registry.</summary>

@@ -9,10 +9,12 @@ namespace Gantry.Worker.Docker;
 /// <param name="Gone">Images in the worker's memory that are no longer on the engine.</param>
 /// <param name="Used">Images that a container or a kept revision needs.</param>
 /// <param name="ToRemove">The images to remove, least recently used first.</param>
+/// <param name="ToUntag">Our tags on unused images that stay, because they have a name from somebody else.</param>
 internal sealed record ImageGarbageCollectionPlan(
     IReadOnlyList<string> Gone,
     IReadOnlyList<string> Used,
-    IReadOnlyList<ImageSummary> ToRemove
+    IReadOnlyList<ImageSummary> ToRemove,
+    IReadOnlyList<string> ToUntag
 )
 {
     private static readonly TimeSpan MinUnusedAge = TimeSpan.FromHours(24);
@@ -37,15 +39,17 @@ internal sealed record ImageGarbageCollectionPlan(
         var retained = Normalize(keep);
         var ours = pulled.Where(p => present.ContainsKey(p.Id)).ToList();
         var used = ours.Where(p => inContainers.Contains(p.Id) || IsRetained(present[p.Id], retained)).ToList();
-        var toRemove = ours.Except(used)
+        var unused = ours.Except(used)
             .Where(p => isDiskFull || now - p.LastUsed >= MinUnusedAge || IsBuiltByCluster(present[p.Id]))
-            .Where(p => GetNames(present[p.Id]).All(p.References.Contains))
             .OrderBy(p => p.LastUsed)
-            .ThenBy(p => p.Id, StringComparer.Ordinal);
+            .ThenBy(p => p.Id, StringComparer.Ordinal)
+            .ToLookup(p => GetNames(present[p.Id]).All(p.References.Contains));
+        var keptTags = unused[false].SelectMany(p => present[p.Id].RepoTags.Intersect(p.References));
         return new ImageGarbageCollectionPlan(
             [.. pulled.Where(p => !present.ContainsKey(p.Id)).Select(p => p.Id)],
             [.. used.Select(p => p.Id)],
-            [.. toRemove.Select(p => present[p.Id])]
+            [.. unused[true].Select(p => present[p.Id])],
+            [.. keptTags.Where(KeptImageName.Is)]
         );
     }
 

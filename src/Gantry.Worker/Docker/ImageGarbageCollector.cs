@@ -66,6 +66,8 @@ internal sealed partial class ImageGarbageCollector(
         foreach (var id in plan.Gone)
             pulled.Forget(id);
         pulled.Use(plan.Used, time.GetUtcNow());
+        foreach (var tag in plan.ToUntag)
+            await engine.Images.RemoveAsync(tag, force: false, ct);
         var wasFull = IsDiskFull();
         var spare =
             wasFull && time.GetUtcNow() >= _nextRegistryCheck ? await FindSpareAsync(plan, images, containers, ct) : [];

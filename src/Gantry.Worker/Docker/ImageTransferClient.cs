@@ -88,6 +88,7 @@ internal sealed class ImageTransferClient(
         var offer = new ImageOffer(details.ComputeContentId(), details.Size, details.Layers)
         {
             Tags = details.RepoTags,
+            IsPulled = catalog.Describe(details).IsFromRegistry(),
         };
         SavedImages.Lease? saved = null;
         try
@@ -117,7 +118,7 @@ internal sealed class ImageTransferClient(
             var (image, _) = await ReceiveOnceAsync(incoming, offer, command, needsConfig: false, ct);
             var id = image.ComputeContentId();
             await NameAsync(image, command.Name, ct);
-            await RecordAsync(image, command.Owner is null ? null : id, command.Owner, before, ct);
+            await RecordAsync(image, ImageOrigin.Sent, command.Owner is null ? null : id, command.Owner, before, ct);
             result = new ImageTransferResult(id);
         }
         catch (Exception ex) when (ex is EngineException or InvalidDataException or IOException)
@@ -158,7 +159,7 @@ internal sealed class ImageTransferClient(
         var content = image.ComputeContentId();
         if (id is not null && id != content && id != configDigest && request.Content != content && !isVouchedFor)
         {
-            await RecordAsync(image, id: null, owner: null, before, ct);
+            await RecordAsync(image, ImageOrigin.Sent, id: null, owner: null, before, ct);
             return $"the image that {source} sent has different content";
         }
 
@@ -168,7 +169,7 @@ internal sealed class ImageTransferClient(
         var takesName = offer.IsFromRegistry && ClusterRegistry.Contains(name);
         if (hasName && (takesName || await engine.Images.FindAsync(name, ct) is null))
             await NameAsync(image, name, ct);
-        await RecordAsync(image, id, request.Owner, before, ct);
+        await RecordAsync(image, offer.IsPulled ? ImageOrigin.Pulled : ImageOrigin.Sent, id, request.Owner, before, ct);
         return null;
     }
 
@@ -181,6 +182,7 @@ internal sealed class ImageTransferClient(
     /// <param name="id">The ID under which the image is kept; null for none.</param>
     private async Task RecordAsync(
         ImageDetails image,
+        ImageOrigin origin,
         string? id,
         ImageOwner? owner,
         IReadOnlyList<ImageSummary> before,
@@ -188,7 +190,7 @@ internal sealed class ImageTransferClient(
     )
     {
         image = await engine.Images.InspectAsync(image.Id, ct);
-        catalog.RecordArrival(image, ImageOrigin.Sent, before);
+        catalog.RecordArrival(image, origin, before);
         if (id is not null)
             await catalog.KeepAsync(image, id, owner, ct);
     }

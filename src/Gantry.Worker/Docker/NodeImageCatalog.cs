@@ -76,7 +76,8 @@ internal sealed class NodeImageCatalog(IEngine engine, PulledImages pulled, Time
 
         // First, so that no tag is left without a record. With containerd's image store, a tag brings a digest.
         var digest = ImageReferenceParser.WithDigest(name, image.Id);
-        pulled.Add(image.Id, [name, digest], time.GetUtcNow(), GetOrigin(image));
+        if (!pulled.HasReference(name))
+            pulled.Add(image.Id, [name, digest], time.GetUtcNow(), GetOrigin(image));
         await engine.Images.TagAsync(image.Id, name, ct);
     }
 

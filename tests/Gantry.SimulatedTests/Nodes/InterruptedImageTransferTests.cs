@@ -1,5 +1,6 @@
 using Gantry.Model.Api;
 using Gantry.SimulatedTests.Simulation;
+using Gantry.Testing.Engine;
 using Gantry.Worker.Docker;
 
 namespace Gantry.SimulatedTests.Nodes;
@@ -11,10 +12,8 @@ public sealed class InterruptedImageTransferTests
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 2);
         var source = cluster["two"].Engine;
-        await source.Images.LoadAsync(
-            new MemoryStream("shop/web:1\nbuilt"u8.ToArray()),
-            TestContext.Current.CancellationToken
-        );
+        source.AddLocalImage("built", new SimulatedImage());
+        await source.Images.TagAsync("built", "shop/web:1", TestContext.Current.CancellationToken);
         source.Gate.Fault = call =>
             call.Operation == "save image" ? EngineException.CreateRefused(null, call, "the disk is full") : null;
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));

@@ -70,7 +70,7 @@ internal static class ImageItemMapper
             var image = copies.First().Image;
             if (used.Exists(item => Matches(image, item)))
                 continue;
-            var unused = new ImageItem(copies.Key.Tag, image.Identity, IsLocal: image.Digests.Count == 0, []);
+            var unused = new ImageItem(copies.Key.Tag, image.Identity, IsLocal: !image.IsFromRegistry(), []);
             yield return WithNodes(unused, [.. copies]);
         }
     }

@@ -1,5 +1,7 @@
+using Gantry.Model.Images;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Testing.Engine;
 using Gantry.Worker.Docker;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -61,6 +63,27 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
 
         Assert.Equal(["sim:v1"], pruned.Select(i => i.Name));
         Assert.Equal(left.Split(' '), (await ImagesAsync()).Order(StringComparer.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_image_that_was_built_here_has_a_tag_while_a_revision_can_return_to_it(bool hasRun)
+    {
+        _worker.Engine.AddLocalImage("app:1", new SimulatedImage());
+        var id = (await _worker.Engine.Images.InspectAsync("app:1", Ct)).ComputeContentId();
+        if (hasRun)
+            await RunAndRemoveAsync("app:1");
+        _imageCollector.SetRetainedImages([id]);
+
+        _worker.Time.Advance(TimeSpan.FromDays(3));
+        await _imageCollector.CollectAsync(Ct);
+        Assert.Equal([null, id], (await ImagesAsync()).Select(KeptImageName.FindId));
+
+        _imageCollector.SetRetainedImages([]);
+        _worker.Time.Advance(TimeSpan.FromDays(1));
+        await _imageCollector.CollectAsync(Ct);
+        Assert.Equal(["app:1"], await ImagesAsync());
     }
 
     [Fact]
