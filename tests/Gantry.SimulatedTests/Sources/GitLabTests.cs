@@ -1,4 +1,3 @@
-using Gantry.SimulatedTests.Simulation;
 using Gantry.Testing;
 
 namespace Gantry.SimulatedTests.Sources;
