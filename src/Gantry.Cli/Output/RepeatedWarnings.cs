@@ -18,6 +18,7 @@ internal static partial class RepeatedWarnings
         "drift",
         "foreign_data",
         "image_lookup",
+        "local_image",
         "other_writer",
         "replaced_override",
         "shorter_retention",

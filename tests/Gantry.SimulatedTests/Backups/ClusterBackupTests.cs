@@ -5,6 +5,7 @@ using Gantry.Manager.Features.Backups;
 using Gantry.Model.Backups;
 using Gantry.SimulatedTests.Simulation;
 using Gantry.Testing.Engine;
+using Gantry.Worker.Docker;
 
 namespace Gantry.SimulatedTests.Backups;
 
@@ -48,12 +49,14 @@ public sealed class ClusterBackupTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Only_a_backup_to_a_bucket_warns_of_an_image_that_only_nodes_have(bool hasBucket)
+    public async Task Only_a_backup_to_a_bucket_warns_of_an_image_that_its_only_node_cannot_export(bool hasBucket)
     {
         await using var cluster = await TestCluster.StartAsync();
         await using var bucket = hasBucket ? await SimulatedBucket.StartAsync(cluster) : null;
         cluster["one"].Engine.AddLocalImage("mine", new SimulatedImage());
         await cluster.DeployAsync("shop", "services: {web: {image: mine, pull_policy: never}}");
+        cluster["one"].Engine.Gate.Fault = call =>
+            call.Operation == "save image" ? EngineException.CreateRefused(null, call, "the disk is full") : null;
 
         await BackUpLaterAsync(cluster);
 

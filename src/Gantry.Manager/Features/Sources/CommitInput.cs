@@ -27,7 +27,7 @@ internal sealed class CommitInput(
 
     private IReadOnlyDictionary<string, string> Digests => (_found ?? ImageLookupResults.None).Digests;
 
-    /// <summary>Whether the commit has the files of the last one, and no tag that a deploy resolves has a new image.</summary>
+    /// <summary>Whether the commit has the files of the last one, and the registries confirm that no tag has a new image.</summary>
     public async Task<bool> IsSameAsAsync(SourceInput? last, CancellationToken ct)
     {
         if (last?.Hash != files.Hash)
@@ -38,9 +38,8 @@ internal sealed class CommitInput(
         return stack
             .Services.Where(IsAlwaysPulled)
             .All(spec =>
-                !Digests.TryGetValue(spec.Container.Image, out var digest)
-                || digest == last.Digests.GetValueOrDefault(spec.Container.Image)
-                || WasReleased(spec, digest)
+                Digests.TryGetValue(spec.Container.Image, out var digest)
+                && (digest == last.Digests.GetValueOrDefault(spec.Container.Image) || WasReleased(spec, digest))
             );
     }
 

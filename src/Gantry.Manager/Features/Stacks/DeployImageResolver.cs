@@ -41,6 +41,15 @@ internal sealed class DeployImageResolver(Snapshot state, StackSpec stack, Deplo
         ];
     }
 
+    /// <summary>Tells a user who has pushed such an image meanwhile why it is not used.</summary>
+    public IEnumerable<string> ListNotes() =>
+        ListNeedingLookup()
+            .Select(spec => spec.Container.Image)
+            .Except(ListLookups())
+            .Select(image =>
+                $"Image {image} was sent or built, so no registry was asked for it. To get it from a registry, deploy once with 'pull_policy: always'."
+            );
+
     /// <summary>Adds the images that have been built on a node since their services were deployed.</summary>
     /// <param name="access">The images of deployers have no names on the nodes, so one with that name is not theirs.</param>
     public Bundle AddImagesOfNodes(AccessLevel access)

@@ -82,6 +82,7 @@ internal sealed class DeployResolver(
             [
                 .. deploy.Notes,
                 .. project.Notes,
+                new("local_image", [.. resolver.ListNotes()]),
                 .. SingleHostChecks.FindNotes(store.Current, stack, call.IsDryRun),
                 .. compose.Notices,
             ],

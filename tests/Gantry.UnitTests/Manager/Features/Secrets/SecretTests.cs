@@ -146,7 +146,7 @@ public sealed class SecretTests
     {
         await using var rig = await ApiRig.StartAsync();
         const string Compose =
-            "services: {web: {image: web:1, configs: [key]}}\nconfigs: {key: {name: key, content: %}}";
+            "services: {web: {image: web:1, pull_policy: never, configs: [key]}}\nconfigs: {key: {name: key, content: %}}";
         (await rig.DeployAsync("shop", Compose.Replace("%", "one", StringComparison.Ordinal)))
             .EnsureSuccessStatusCode()
             .Dispose();

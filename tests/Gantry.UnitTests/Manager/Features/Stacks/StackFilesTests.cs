@@ -111,6 +111,7 @@ public sealed class StackFilesTests
     public async Task An_image_that_a_client_sent_runs_as_long_as_the_file_names_it(string service, string? expected)
     {
         await using var rig = await WithSentImageAsync();
+        rig.Worker = command => ScriptedWorker.ResolveImages(command, $"sha256:{new string('2', 64)}");
         var request = ApiRig.Compose($"services: {{{service}}}");
 
         // Deploy as the web editor does, then as the CLI does on a machine without the image.
@@ -134,13 +135,19 @@ public sealed class StackFilesTests
     }
 
     [Fact]
-    public async Task A_redeploy_permanently_replaces_an_uploaded_image_once_a_registry_has_its_name()
+    public async Task Only_the_pull_policy_replaces_an_uploaded_image_by_that_of_a_registry_and_it_does_so_for_good()
     {
         await using var rig = await WithSentImageAsync();
         var digest = $"sha256:{new string('2', 64)}";
         rig.Worker = command => ScriptedWorker.ResolveImages(command, digest);
 
-        await rig.CallAsync(StackApi.Redeploy.Bind("shop"));
+        var redeploy = await rig.CallAsync(StackApi.Redeploy.Bind("shop"));
+        Assert.Equal(Sent, GetDeployedSpec(rig).BuiltImage);
+        Assert.Contains(redeploy.Warnings, note => note.Contains("pull_policy: always", StringComparison.Ordinal));
+
+        (await PutAsync(rig, ApiRig.Compose("services: {web: {image: web:1, pull_policy: always}}")))
+            .EnsureSuccessStatusCode()
+            .Dispose();
         (await PutAsync(rig, ApiRig.Compose("services: {web: {image: web:1}}") with { KeepsFiles = true }))
             .EnsureSuccessStatusCode()
             .Dispose();
