@@ -132,24 +132,23 @@ internal sealed class LocalImageUploader(ApiClient api, Printer printer, bool is
         if (GetImagesOnNodes(listed.Where(item => !item.IsLocal && !item.IsInRegistry)).Contains(image.Id))
             return false;
         var content = image.ComputeContentId();
-        if (
-            listed.Any(item =>
-                item.Identity == content
-                || (item.IsLocal && item.UsedBy.Count > 0 && ImageReferenceParser.AreSame(item.Reference, name))
-            )
-        )
-            return true;
-        var version = await _docker.ReadAsync(["version", "--format", "{{.Client.APIVersion}}"], ct);
-        if (
-            Version.TryParse(version, out var negotiated)
-            && negotiated >= Version.Parse(RegistryEvidence.IdentityApiVersion)
-        )
+        if (listed.Any(item => item.Identity == content || RunsLocalImage(item, name)) || await ReportsOriginsAsync(ct))
             return true;
 
         // An engine before 29.2 does not know where an image came from.
         var exact = ImageReferenceParser.WithDigest(name, image.Id);
         return (await api.CallAsync(ImageApi.GetDigest.WithQuery("name", exact), ct)).Digest is null;
     }
+
+    private static bool RunsLocalImage(ImageItem item, string name) =>
+        item.IsLocal && item.UsedBy.Count > 0 && ImageReferenceParser.AreSame(item.Reference, name);
+
+    private async Task<bool> ReportsOriginsAsync(CancellationToken ct) =>
+        Version.TryParse(
+            await _docker.ReadAsync(["version", "--format", "{{.Client.APIVersion}}"], ct),
+            out var negotiated
+        )
+        && negotiated >= Version.Parse(RegistryEvidence.IdentityApiVersion);
 
     /// <summary>Whether the client's docker may have the image that the file refers to.</summary>
     public static bool MayBeLocal(ServiceSpec service) =>

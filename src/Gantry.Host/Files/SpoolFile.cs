@@ -87,7 +87,8 @@ public sealed class SpoolFile : IDisposable
             {
                 SeekOrigin.Begin => offset,
                 SeekOrigin.Current => Position + offset,
-                _ => length + offset,
+                SeekOrigin.End => length + offset,
+                _ => throw new ArgumentOutOfRangeException(nameof(origin)),
             };
 
         public override void Flush() { }

@@ -39,12 +39,7 @@ internal static class RegistryImageReader
         if (image?.DiffIds.Count != manifest.Layers.Count)
             throw new RegistryException(404, RegistryErrorCode.ManifestInvalid, "It is not a container image.");
         foreach (var (diffId, blob) in image.DiffIds.Zip(manifest.Layers))
-        {
-            await using var file = blobs.OpenRead(blob.Digest);
-            var stored = new ContentDescriptor(ImageLayer.ReadMediaType(file), blob.Digest, blob.Size);
-            image.Add(new ImageLayer(diffId, stored, () => blobs.OpenRead(blob.Digest)));
-        }
-
+            image.Add(ImageLayer.FromBlob(diffId, blob.Digest, () => blobs.OpenRead(blob.Digest)));
         return image;
     }
 

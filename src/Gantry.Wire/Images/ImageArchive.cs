@@ -118,8 +118,7 @@ public static class ImageArchive
             var digest = path.StartsWith(BlobFolder, StringComparison.Ordinal)
                 ? $"sha256:{path[BlobFolder.Length..]}"
                 : diffId;
-            using var blob = open();
-            image.Add(new ImageLayer(diffId, new(ImageLayer.ReadMediaType(blob), digest, blob.Length), open));
+            image.Add(ImageLayer.FromBlob(diffId, digest, open));
         }
 
         return image;

@@ -44,16 +44,13 @@ public static class ImageContentId
 
     // Engines write a missing setting as null, as an empty value, or not at all.
     private static bool IsSet(JsonElement value) =>
-        value.ValueKind switch
-        {
-            JsonValueKind.String => !value.ValueEquals(""),
-            JsonValueKind.Array => value.GetArrayLength() > 0,
-            JsonValueKind.Object => value.EnumerateObject().Any(member => !IsZero(member.Value)),
-            _ => false,
-        };
+        value.ValueKind == JsonValueKind.Object
+            ? value.EnumerateObject().Any(member => !IsZero(member.Value))
+            : !IsZero(value) && value.ToString() != "";
 
     // An empty text or object counts: it is the value of a label, a port or a volume.
-    private static bool IsZero(JsonElement value) => value.GetRawText() is "null" or "0" or "[]";
+    private static bool IsZero(JsonElement value) =>
+        value.ValueKind == JsonValueKind.Array ? value.GetArrayLength() == 0 : value.GetRawText() is "null" or "0";
 
     private static void Append(StringBuilder text, JsonElement value)
     {

@@ -24,15 +24,18 @@ public sealed class ImageLayer(string diffId, ContentDescriptor blob, Func<Strea
         new(diffId, new ContentDescriptor(TarType, diffId, bytes), open);
 
     /// <summary>Reads the compression from the first bytes, as engines do. An archive does not name it.</summary>
-    public static string ReadMediaType(Stream blob)
+    /// <param name="digest">Of the blob.</param>
+    public static ImageLayer FromBlob(string diffId, string digest, Func<Stream> open)
     {
+        using var blob = open();
         var magic = new byte[4];
-        return magic[..blob.ReadAtLeast(magic, magic.Length, throwOnEndOfStream: false)] switch
+        var mediaType = magic[..blob.ReadAtLeast(magic, magic.Length, throwOnEndOfStream: false)] switch
         {
             [0x1f, 0x8b, ..] => GzipType,
             [0x28, 0xb5, 0x2f, 0xfd] => ZstdType,
             _ => TarType,
         };
+        return new ImageLayer(diffId, new ContentDescriptor(mediaType, digest, blob.Length), open);
     }
 
     /// <summary>Returns the uncompressed content of a blob. Disposing it disposes the blob.</summary>

@@ -4,8 +4,8 @@ using Gantry.Worker.Docker.Wire;
 namespace Gantry.Worker.Docker;
 
 /// <summary>
-/// The layers of this node's engine that spare sending an image whole. An engine shows layers only by exporting their image.
-/// That begins at once, while the sender exports its own.
+/// The layers of this node's engine that spare sending an image whole. If the engine must export an image for them,
+/// that begins at once, while the sender exports its own.
 /// </summary>
 internal sealed class EngineReusableLayers : IReusableLayers, IAsyncDisposable
 {

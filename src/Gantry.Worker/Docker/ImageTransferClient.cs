@@ -20,7 +20,7 @@ internal sealed class ImageTransferClient(
 )
 {
     private readonly Dictionary<string, Task> _receiving = [];
-    private readonly SavedImages _saved = new(engine.Images.SaveAsync, folder);
+    private readonly SavedImages _saved = new(engine, folder);
 
     public NodeImageCatalog Catalog => catalog;
 
@@ -148,29 +148,38 @@ internal sealed class ImageTransferClient(
         );
         var before = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
         var id = ImageReferenceParser.GetIdOrDigest(request.Image);
-        var isVouchedFor = offer.IsFromRegistry && offer.Id != id;
 
         // Only its configuration can prove an ID of the classic image store, so that is sent even if the image is here.
-        var needsConfig = id is not null && id != offer.Id && request.Content != offer.Id && !isVouchedFor;
+        var needsConfig = !IsWanted(request, offer, offer.Id);
         var (image, configDigest) = await ReceiveOnceAsync(incoming, offer, new(name, request.Owner), needsConfig, ct);
-
-        // The sender may be compromised: only the image that was asked for, or one with the content that the cluster has
-        // on record, may run. The registry answers for its other IDs.
-        var content = image.ComputeContentId();
-        if (id is not null && id != content && id != configDigest && request.Content != content && !isVouchedFor)
+        if (id != configDigest && !IsWanted(request, offer, image.ComputeContentId()))
         {
             await RecordAsync(image, ImageOrigin.Sent, id: null, owner: null, before, ct);
             return $"the image that {source} sent has different content";
         }
 
-        // Any deployer can write a name beside the ID of an image of their own.
-        var hasName =
-            !ImageReferenceParser.IsId(request.Image) || offer.Tags.Contains(ImageReferenceParser.ToFamiliarName(name));
-        var takesName = offer.IsFromRegistry && ClusterRegistry.Contains(name);
-        if (hasName && (takesName || await engine.Images.FindAsync(name, ct) is null))
+        if (await GetsNameAsync(request, offer, ct))
             await NameAsync(image, name, ct);
         await RecordAsync(image, offer.IsPulled ? ImageOrigin.Pulled : ImageOrigin.Sent, id, request.Owner, before, ct);
         return null;
+    }
+
+    // The sender may be compromised: only the image that was asked for, or one with the content that the cluster has on
+    // record, may run. The registry answers for its other IDs.
+    private static bool IsWanted(ImagePullRequest request, ImageOffer offer, string contentId) =>
+        ImageReferenceParser.GetIdOrDigest(request.Image) is not { } id
+        || id == contentId
+        || request.Content == contentId
+        || (offer.IsFromRegistry && offer.Id != id);
+
+    private async Task<bool> GetsNameAsync(ImagePullRequest request, ImageOffer offer, CancellationToken ct)
+    {
+        // Any deployer can write a name beside the ID of an image of their own.
+        var name = request.Container.Image;
+        if (ImageReferenceParser.IsId(request.Image) && !offer.Tags.Contains(ImageReferenceParser.ToFamiliarName(name)))
+            return false;
+        return (offer.IsFromRegistry && ClusterRegistry.Contains(name))
+            || await engine.Images.FindAsync(name, ct) is null;
     }
 
     private async Task NameAsync(ImageDetails image, string? name, CancellationToken ct)

@@ -58,9 +58,8 @@ internal sealed partial class NodeImagePuller(
             present = await Catalog.FindAsync(image, owner, ct) ?? await engine.Images.InspectAsync(image, ct);
         }
 
-        // A newer build takes the name, and a rollback needs this one.
-        if (Catalog.Describe(present) is { Digests: [] } local && owner?.Service is not null)
-            await Catalog.KeepAsync(present, ImageReferenceParser.GetIdOrDigest(image) ?? local.Identity, owner, ct);
+        if (owner?.Service is not null)
+            await KeepIfLocalAsync(present, image, owner, ct);
         return present;
     }
 
@@ -82,6 +81,13 @@ internal sealed partial class NodeImagePuller(
                 ct,
                 owner: new ImageOwner(stack)
             );
+    }
+
+    // A newer build takes the name, and a rollback needs this one.
+    private async Task KeepIfLocalAsync(ImageDetails present, string image, ImageOwner owner, CancellationToken ct)
+    {
+        if (Catalog.Describe(present) is { Digests: [] } local)
+            await Catalog.KeepAsync(present, ImageReferenceParser.GetIdOrDigest(image) ?? local.Identity, owner, ct);
     }
 
     // Only the manager knows what such a tag stands for. Asking costs little if the image is here.

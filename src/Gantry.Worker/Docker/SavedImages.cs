@@ -4,12 +4,11 @@ using Gantry.Wire.Images;
 namespace Gantry.Worker.Docker;
 
 /// <summary>
-/// Images as the engine exports them. Transfers that need the same image at the same time share one export: the engine
-/// takes as long for each as a node does to load it.
+/// Opens the images of an engine for transfers. Those that need the same image at the same time share one export: the
+/// engine takes as long for each as a node does to load it.
 /// </summary>
-/// <param name="save">Asks the engine to export an image, given its ID.</param>
 /// <param name="folder">See <see cref="SpoolFile"/>.</param>
-internal sealed class SavedImages(Func<string, CancellationToken, Task<Stream>> save, string folder)
+internal sealed class SavedImages(IEngine engine, string folder)
 {
     private readonly Dictionary<string, Export> _open = [];
 
@@ -19,7 +18,7 @@ internal sealed class SavedImages(Func<string, CancellationToken, Task<Stream>> 
         lock (_open)
         {
             if (!_open.TryGetValue(id, out var export) || export.Image.IsFaulted)
-                _open[id] = export = new Export(ct => save(id, ct), folder);
+                _open[id] = export = new Export(engine, id, folder);
             export.Leases++;
             return new Lease(export.Image, () => ReleaseAsync(id, export));
         }
@@ -50,11 +49,13 @@ internal sealed class SavedImages(Func<string, CancellationToken, Task<Stream>> 
         private readonly CancellationTokenSource _endedCts = new();
         private SpoolFile? _spool;
 
-        public Export(Func<CancellationToken, Task<Stream>> save, string folder) =>
+        public Export(IEngine engine, string id, string folder) =>
             Image = Task.Run(async () =>
             {
+                if (await new ContainerdContentReader(engine).TryReadAsync(id, _endedCts.Token) is { } stored)
+                    return stored;
                 _spool = new SpoolFile(folder);
-                await using var archive = await save(_endedCts.Token);
+                await using var archive = await engine.Images.SaveAsync(id, _endedCts.Token);
                 return await ImageArchive.ReadAsync(archive, _spool, _endedCts.Token);
             });
 

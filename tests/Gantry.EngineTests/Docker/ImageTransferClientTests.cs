@@ -96,6 +96,17 @@ public sealed class ImageTransferClientTests(LocalEngine local) : IAsyncDisposab
     }
 
     [Fact]
+    public async Task An_image_in_containerds_store_is_read_without_an_export()
+    {
+        var image = TestImage.Create([CreateSmallLayer(), CreateSmallLayer()], ImageLayer.GzipType);
+        var id = (await LoadAsync(image)).Id;
+
+        var read = await new ContainerdContentReader(local.Engine).TryReadAsync(id, Ct);
+
+        Assert.Equal(local.HasContainerdStore ? image.CreateManifest() : null, read?.CreateManifest());
+    }
+
+    [Fact]
     public async Task A_received_image_has_only_the_tag_that_keeps_it()
     {
         var image = TestImage.Create([CreateSmallLayer()]);

@@ -129,9 +129,11 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
         ).Expect(DeploymentFailed);
 
         var task = await Server.TaskAsync(_stack, t => t.Revision == 2 && t.State == "failed", Ct);
-        Assert.Contains("unauthorized", task.Observed.Message, StringComparison.Ordinal);
+
+        // containerd's image store writes "401 Unauthorized".
+        Assert.Contains("unauthorized", task.Observed.Message, StringComparison.OrdinalIgnoreCase);
         Assert.Contains(Image("v2"), task.Observed.Message, StringComparison.Ordinal);
-        Assert.Contains("unauthorized", failed.Errors, StringComparison.Ordinal);
+        Assert.Contains("unauthorized", failed.Errors, StringComparison.OrdinalIgnoreCase);
         Assert.DoesNotContain("an-old-one", failed.Errors + failed.Output + Server.Log, StringComparison.Ordinal);
         Assert.Equal(before, await Server.Cluster.GetStartTimesAsync(_stack, Ct));
 

@@ -1,6 +1,7 @@
 using Gantry.SystemTests.Labs;
 using Gantry.SystemTests.Testing;
 using Gantry.Testing.Docker;
+using Gantry.Worker.Docker;
 
 namespace Gantry.SystemTests.Compose;
 
@@ -31,8 +32,11 @@ public sealed class RegistryClientTests
         Assert.Equal("one", await ReadVersionAsync("shop"));
         await RunAsync(ReadGuide("Free disk space"));
         Assert.Equal("1", await RunAsync("crane ls $MANAGER/shop/web"));
+
+        // With containerd's image store, the first refusal is that of a HEAD request, which has no text.
+        var hasContainerdStore = EngineHostSettings.HasContainerdStore(await engine.Engine.GetInfoAsync(Ct));
         Assert.Contains(
-            "no permission to change the images of blog/web",
+            hasContainerdStore ? "403 Forbidden" : "no permission to change the images of blog/web",
             await RunAsync("docker tag web $MANAGER/blog/web; ! docker push $MANAGER/blog/web 2>&1"),
             StringComparison.Ordinal
         );

@@ -1,3 +1,4 @@
+using Gantry.Cli.Output;
 using Gantry.SystemTests.Testing;
 using Gantry.Testing.Docker;
 
@@ -85,9 +86,11 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
         Assert.Equal(second, await GetStartTimesAsync());
 
         await _registry.StopAsync();
-        var unanswered = await DeployAsync("--resolve-image", "always");
+        var unanswered = (await RunAsync("deploy", _stack, "--yes", "--resolve-image", "always")).Expect(
+            ExitCode.Error
+        );
         Assert.Contains(
-            $"warning: Could not resolve image {Image} to a digest in its registry",
+            $"Cannot look for a newer image of {Image} in its registry",
             unanswered.Errors,
             StringComparison.Ordinal
         );

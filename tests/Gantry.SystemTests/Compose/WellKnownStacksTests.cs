@@ -181,12 +181,17 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         var mounts = (await File.ReadAllLinesAsync(host.Engine.MountsPath, Ct))
             .Select(l => l.Split(' ')[1])
             .Where(m => places.Any(p => m.StartsWith(p, StringComparison.Ordinal)));
+
+        // Engine 28 creates this chain for its first container, and leaves it empty after the last.
+        const string EmptyRawTable =
+            "table ip raw {\n\tchain PREROUTING {\n\t\ttype filter hook prerouting priority raw; policy accept;\n\t}\n}";
+        var rules = await host.Network.RunAsync(Ct, "nft", "-s", "list", "ruleset");
         return new()
         {
             ["containers"] = await RunDockerAsync("ps", "-aq", "--no-trunc"),
             ["networks"] = await RunDockerAsync("network", "ls", "-q", "--no-trunc"),
             ["volumes"] = await RunDockerAsync("volume", "ls", "-q"),
-            ["rules"] = await host.Network.RunAsync(Ct, "nft", "-s", "list", "ruleset"),
+            ["rules"] = rules.Replace(EmptyRawTable, "", StringComparison.Ordinal).Trim(),
             ["interfaces"] = await host.Network.RunAsync(Ct, "ip", "-brief", "link"),
             ["mounts"] = string.Join('\n', mounts.Order(StringComparer.Ordinal)),
             ["lists"] = await ListsAsync(),
@@ -196,6 +201,8 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
                 Directory
                     .EnumerateFiles(host.Server.DataDirectory, "*", SearchOption.AllDirectories)
                     .Where(f => Path.GetExtension(f) is not (".log" or ".sealed" or KeptLog.Extension))
+                    // Images stay for a day after their last use, and so does their list.
+                    .Where(f => Path.GetFileName(f) != "images.json")
                     .Order(StringComparer.Ordinal)
             ),
         };

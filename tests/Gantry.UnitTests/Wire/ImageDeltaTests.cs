@@ -172,8 +172,7 @@ public sealed class ImageDeltaTests
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
         {
             var bytes = buffer.ToArray();
-            byte[] written =
-                bytes[0] == '{' ? bytes : [.. bytes[..4], .. bytes[12..20], .. bytes[4..12], .. bytes[20..]];
+            var written = bytes[0] == '{' ? bytes : [.. bytes[..4], .. bytes[12..20], .. bytes[4..12], .. bytes[20..]];
             return inner.WriteAsync(written, cancellationToken);
         }
     }

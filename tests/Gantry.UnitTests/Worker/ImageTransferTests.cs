@@ -168,14 +168,13 @@ public sealed class ImageTransferTests : IAsyncDisposable
     public async Task Concurrent_transfers_of_an_image_share_one_engine_save()
     {
         var saves = 0;
-        var images = new SavedImages(
-            (_, ct) =>
-            {
-                Interlocked.Increment(ref saves);
-                return SimulatedImageArchive.SaveAsync(Image, new SimulatedImage(), ct);
-            },
-            Path.GetTempPath()
-        );
+        _other.Engine.AddLocalImage(Image, new SimulatedImage());
+        _other.Engine.Gate.Fault = call =>
+        {
+            saves += call.Operation == "save image" ? 1 : 0;
+            return null;
+        };
+        var images = new SavedImages(_other.Engine, Path.GetTempPath());
         await using (
             SavedImages.Lease one = images.Open(Image),
                 other = images.Open(Image)
@@ -192,16 +191,15 @@ public sealed class ImageTransferTests : IAsyncDisposable
     public async Task An_image_that_the_engine_could_not_save_is_saved_again_for_the_next_node()
     {
         var saves = 0;
-        var images = new SavedImages(
-            (_, ct) =>
-                ++saves == 1
-                    ? throw new IOException("The disk is full.")
-                    : SimulatedImageArchive.SaveAsync(Image, new SimulatedImage(), ct),
-            Path.GetTempPath()
-        );
+        _other.Engine.AddLocalImage(Image, new SimulatedImage());
+        _other.Engine.Gate.Fault = call =>
+            call.Operation == "save image" && ++saves == 1
+                ? EngineException.CreateRefused(null, call, "the disk is full")
+                : null;
+        var images = new SavedImages(_other.Engine, Path.GetTempPath());
 
         await using var first = images.Open(Image);
-        await Assert.ThrowsAsync<IOException>(() => first.Image);
+        await Assert.ThrowsAsync<EngineException>(() => first.Image);
         await using var second = images.Open(Image);
 
         Assert.Single((await second.Image).Layers);

@@ -23,10 +23,7 @@ internal static class UploadedImageSelector
         var running = service is null || previousSpec is null ? null : state.FindRevision(service.Id, service.Revision);
         var previous = previousSpec?.Container.BuiltImage;
         if (request.BuiltImages.GetValueOrDefault(spec.Name) is { } built)
-            return previous is not null && running?.Container.BuiltImage == previous && Runs(running, built)
-                ? previous
-                : built;
-
+            return SelectBuilt(running, previous, built);
         if (request.LocalImages.GetValueOrDefault(spec.Name) is { } local && !IsInRegistry(spec, request))
             return Runs(running, local) ? previous : PinUnlessPulled(state, spec.Container.Image, local);
         return CanKeepBuiltImage(previousSpec, spec, request) ? previous : null;
@@ -75,6 +72,9 @@ internal static class UploadedImageSelector
 
     private static bool IsInRegistry(ServiceSpec spec, PreparedStackDeployment request) =>
         request.Images.Digests.ContainsKey(spec.Container.Image);
+
+    private static string SelectBuilt(ServiceRevision? running, string? previous, string built) =>
+        previous is not null && running?.Container.BuiltImage == previous && Runs(running, built) ? previous : built;
 
     // An import names the images of its containers. One that the nodes have pulled under its name is pinned by its digest.
     private static string? PinUnlessPulled(Snapshot state, string name, string id) =>

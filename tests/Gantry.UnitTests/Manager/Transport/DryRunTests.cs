@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;

@@ -2,7 +2,6 @@ using System.Formats.Tar;
 using System.IO.Pipelines;
 using System.Text;
 using Gantry.Compose.Projects;
-using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
 using Gantry.Model.Api;

@@ -20,7 +20,6 @@ using Gantry.Testing;
 using Gantry.Testing.Cli;
 using Gantry.UnitTests.Manager.Features.Users;
 using Gantry.UnitTests.Manager.Transport;
-using Gantry.Wire;
 using Gantry.Wire.Images;
 using Microsoft.Extensions.DependencyInjection;
 
