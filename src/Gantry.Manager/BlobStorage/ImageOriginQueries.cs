@@ -14,6 +14,10 @@ internal static class ImageOriginQueries
         public List<NodeImage> ListCopies(string image) =>
             [.. state.Images.Select(inventory => inventory.Find(image)).OfType<NodeImage>()];
 
+        /// <summary>Whether neither the cluster's registry nor a node has the image, as far as nodes have reported.</summary>
+        public bool IsLost(string id) =>
+            state.Images.Any() && state.ListCopies(id) is [] && state.FindRegistryImage(id) is null;
+
         /// <summary>Whether the image was sent or built, so that no other registry is asked for it, and backups have it.</summary>
         /// <param name="image">A reference or an ID.</param>
         public bool IsFromNoRegistry(string image)

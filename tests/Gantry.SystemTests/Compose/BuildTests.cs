@@ -154,6 +154,31 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
     }
 
     [Fact]
+    public async Task A_service_that_names_the_built_image_of_another_does_not_get_an_outdated_one_from_the_client()
+    {
+        var image = $"localhost/{_stack}";
+        var compose = $$$"""
+            services:
+              web: {build: {context: app, labels: [built-for={{{_stack}}}]}, image: {{{image}}}, pull_policy: build, stop_signal: SIGKILL}
+              worker: {image: "{{{image}}}:latest", stop_signal: SIGKILL}
+            """;
+        await WriteAsync("compose.yaml", compose);
+        (await DeployAsync()).ExpectSuccess();
+
+        // As on a machine whose last build is older than a colleague's.
+        await HostTool.RunAsync(Ct, "docker", "tag", LocalEngine.Busybox, image);
+        await WriteAsync("compose.yaml", $"{compose}\n  added: {{image: {image}, stop_signal: SIGKILL}}\n");
+        (await DeployAsync()).ExpectSuccess();
+        await HostTool.RunAsync(Ct, "docker", "image", "rm", image);
+
+        var containers = await Server.Cluster.GetRunningAsync(_stack, Ct);
+        var pages = containers.Select(container =>
+            HostTool.RunAsync(Ct, "docker", "exec", container.Id, "cat", "/page")
+        );
+        Assert.Equal(["one", "one", "one"], await Task.WhenAll(pages));
+    }
+
+    [Fact]
     public async Task A_build_that_fails_deploys_nothing_and_shows_why()
     {
         await WriteComposeAsync(image: null);

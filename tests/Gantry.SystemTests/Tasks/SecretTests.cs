@@ -449,22 +449,44 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         foreach (var container in (await shared.Process.Cluster.GetContainersAsync(Ct)).Where(c => c.Stack == _stack))
         {
             folders.Add(Path.Combine(root, "containers", container.Id));
-            folders.Add(
-                await HostTool.RunAsync(
-                    Ct,
-                    "docker",
-                    "inspect",
-                    "--format",
-                    "{{.GraphDriver.Data.UpperDir}}",
-                    container.Id
-                )
-            );
+            folders.Add(await FindChangesAsync(container.Id));
         }
 
         // Exit code 1: nothing found. With 2 a folder could not be read.
         var (exitCode, files, errors) = await HostTool.TryRunAsync(Ct, ["grep", "-rla", text, .. folders]);
         Assert.True(exitCode < 2, errors);
         return files;
+    }
+
+    /// <summary>Returns the folder with the files that a container has written.</summary>
+    private static async Task<string> FindChangesAsync(string container)
+    {
+        var folder = await HostTool.RunAsync(
+            Ct,
+            "docker",
+            "inspect",
+            "--format",
+            "{{.GraphDriver.Data.UpperDir}}",
+            container
+        );
+        if (folder.StartsWith('/'))
+            return folder;
+
+        // containerd's image store does not report it.
+        const string Containerd = "/run/docker/containerd/containerd.sock";
+        var mount = await HostTool.RunAsync(
+            Ct,
+            "ctr",
+            "-a",
+            Containerd,
+            "-n",
+            "moby",
+            "snapshots",
+            "mounts",
+            "/none",
+            container
+        );
+        return mount.Split("upperdir=")[1].Split(',')[0];
     }
 
     private static Task<string> ReadAsync(string container) =>

@@ -54,7 +54,10 @@ internal sealed class BuildPlanner(
     // A service and its migration must run the very same image.
     private List<ServiceSpec> WithSameImage(IEnumerable<ServiceSpec> some)
     {
-        var images = some.Select(service => service.Container.Image).ToHashSet();
-        return [.. Services.Where(service => images.Contains(service.Container.Image))];
+        var images = some.Select(service => ImageReferenceParser.ToFamiliarName(service.Container.Image)).ToHashSet();
+        return
+        [
+            .. Services.Where(service => images.Contains(ImageReferenceParser.ToFamiliarName(service.Container.Image))),
+        ];
     }
 }

@@ -91,12 +91,17 @@ internal sealed class DeployRequestBuilder(
     {
         if (gathered.Reading is ComposeReadResult.ValidStack read)
         {
+            // An image of that name on this machine may be older than the sources, whichever service names it.
+            var kept = read
+                .Stack.Services.Where(s => KeepsBuiltImage(s) && !gathered.Bundle.BuiltImages.ContainsKey(s.Name))
+                .Select(s => s.Container.Image)
+                .ToList();
             var desired = read.Stack.Services.Where(s =>
                 gathered.Bundle.BuiltImages.ContainsKey(s.Name)
                 || (
                     resolveImage != ImageTagResolutionMode.Never
                     && LocalImageUploader.MayBeLocal(s)
-                    && !KeepsBuiltImage(s)
+                    && !kept.Any(other => ImageReferenceParser.AreSame(other, s.Container.Image))
                 )
             );
             var architectures = _inputs?.Architectures ?? [];
@@ -220,7 +225,6 @@ internal sealed class DeployRequestBuilder(
     public async Task<GatheredComposeBundle> GatherOfflineAsync(CancellationToken ct) =>
         PrintNotes(await new LocalProject(context.Environment, Source).GatherAsync(ct));
 
-    // An image of that name on this machine may be older than the sources.
     private bool KeepsBuiltImage(ServiceSpec service) =>
         _built.Inputs.ContainsKey(service.Name)
         || (

@@ -50,7 +50,19 @@ internal sealed class DeployImageResolver(Snapshot state, StackSpec stack, Deplo
                 $"Image {image} was sent or built, so no registry was asked for it. To get it from a registry, deploy once with 'pull_policy: always'."
             );
 
-    /// <summary>Adds the images that have been built on a node since their services were deployed.</summary>
+    /// <summary>A client may have an image from before a colleague's deploy. It may also have reverted an edit.</summary>
+    public IEnumerable<string> ListOlderImages() =>
+        stack
+            .Services.Where(spec =>
+                !request.KeepsFiles
+                && FindBuildTime(request.Bundle.LocalImages.GetValueOrDefault(spec.Name))
+                    < FindBuildTime(FindRunning(spec)?.ImageIdentity)
+            )
+            .Select(spec =>
+                $"Your image {spec.Container.Image} was built before the one that service {spec.Name} runs, and replaces it. If it is outdated, build it and deploy again."
+            );
+
+    /// <summary>Adds the images that have been built on a node, or pushed to one, since their services were deployed.</summary>
     /// <param name="access">The images of deployers have no names on the nodes, so one with that name is not theirs.</param>
     public Bundle AddImagesOfNodes(AccessLevel access)
     {
@@ -65,8 +77,8 @@ internal sealed class DeployImageResolver(Snapshot state, StackSpec stack, Deplo
         foreach (var spec in stack.Services.Where(spec => spec.Build is null))
         {
             var isFromClient = !request.KeepsFiles && images.ContainsKey(spec.Name);
-            if (!isFromClient && FindNewerOnNodes(spec) is { } newer)
-                images[spec.Name] = newer;
+            if (!isFromClient && FindOnNodes(spec) is { } named)
+                images[spec.Name] = named;
         }
 
         return request.Bundle with
@@ -97,19 +109,21 @@ internal sealed class DeployImageResolver(Snapshot state, StackSpec stack, Deplo
             : null;
     }
 
-    private string? FindNewerOnNodes(ServiceSpec spec)
+    private string? FindOnNodes(ServiceSpec spec)
     {
-        if (FindRunning(spec) is not { ImageIdentity: { } running } revision || !state.IsFromNoRegistry(running))
+        if (FindRunning(spec)?.ImageIdentity is not { } identity || !state.IsFromNoRegistry(identity))
             return null;
+        var named = state.ListCopies(spec.Container.Image).Where(WasNamedByUser).MaxBy(copy => copy.CreatedAt);
 
-        // A node keeps the name on an image that was sent there, also after a client has deployed another.
-        var builtAt = state.ListCopies(running).Max(copy => copy.CreatedAt);
-        var deployed = state.GetRevisions(revision.ServiceId).Select(other => other.ImageContent).ToHashSet();
-        return state
-            .ListCopies(spec.Container.Image)
-            .Where(copy => copy.Origin == ImageOrigin.Built || (ResolvesAll && copy.Origin == ImageOrigin.Sent))
-            .Where(copy => copy.CreatedAt > builtAt && !deployed.Contains(copy.ContentId))
-            .MaxBy(copy => copy.CreatedAt)
-            ?.ContentId;
+        // A service that was built on a node follows the name there also to an earlier build, as after a reverted edit.
+        var followsNodes = state.ListCopies(identity).Exists(copy => copy.Origin == ImageOrigin.Built);
+        return followsNodes || named?.CreatedAt > FindBuildTime(identity) ? named?.ContentId : null;
     }
+
+    // An image that was sent for a deploy or a command keeps its name on the node, also when another has replaced it.
+    private static bool WasNamedByUser(NodeImage image) =>
+        image.Origin == ImageOrigin.Built || (image.Origin == ImageOrigin.Sent && !image.Tags.Any(KeptImageName.Is));
+
+    private DateTimeOffset? FindBuildTime(string? image) =>
+        image is null ? null : state.ListCopies(image).Max(copy => copy.CreatedAt);
 }

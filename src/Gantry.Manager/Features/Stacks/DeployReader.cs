@@ -1,4 +1,5 @@
 using Gantry.Compose.Projects;
+using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Images;
@@ -115,9 +116,10 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
         {
             if (
                 InheritedImageFinder.FindOwnSpec(state, stack, service, StackOrigin.Compose) is
-                { Build: { } build, Container.BuiltImage: not null } spec
+                { Build: { } build, Container.BuiltImage: { } id } spec
             )
-                builds.Add(new DeployedBuild(service, spec.Container.Image, build.InputHash));
+                // No sources have an empty hash, so a lost image is built again.
+                builds.Add(new DeployedBuild(service, spec.Container.Image, state.IsLost(id) ? "" : build.InputHash));
         }
 
         var bundle = revision is null ? null : cipher.OpenBundle(revision);

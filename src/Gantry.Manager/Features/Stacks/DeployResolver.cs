@@ -82,7 +82,7 @@ internal sealed class DeployResolver(
             [
                 .. deploy.Notes,
                 .. project.Notes,
-                new("local_image", [.. resolver.ListNotes()]),
+                new("local_image", [.. resolver.ListNotes(), .. resolver.ListOlderImages()]),
                 .. SingleHostChecks.FindNotes(store.Current, stack, call.IsDryRun),
                 .. compose.Notices,
             ],

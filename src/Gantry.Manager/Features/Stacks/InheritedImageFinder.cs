@@ -16,13 +16,12 @@ internal static class InheritedImageFinder
             return own;
 
         // The nodes may not have an upload under its name, so a service that starts to use the name shares the upload.
-        return state
+        var other = state
             .FindNewestRevision(stack)
-            ?.Services.FirstOrDefault(other =>
-                ImageReferenceParser.AreSame(other.Container.Image, image)
-                && other.Container.BuiltImage is not null
-                && other.Build is null
+            ?.Services.FirstOrDefault(spec =>
+                ImageReferenceParser.AreSame(spec.Container.Image, image) && spec.Container.BuiltImage is not null
             );
+        return other is null ? null : other with { Build = null };
     }
 
     /// <summary>Returns the last version of the service that has not failed, whatever its image.</summary>

@@ -1,5 +1,7 @@
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
+using Gantry.Model.Images;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.UnitTests.Manager.Transport;
@@ -10,6 +12,7 @@ namespace Gantry.UnitTests.Manager.Features.Images;
 /// <summary>Deploys of an image that came from no registry.</summary>
 public sealed class LocalImageDeployTests : IAsyncLifetime
 {
+    private const string Name = "shop/web:latest";
     private const string Compose = "services: {web: {image: docker.io/shop/web}}";
 
     private static readonly string InRegistry = CreateId('f');
@@ -55,10 +58,10 @@ public sealed class LocalImageDeployTests : IAsyncLifetime
     [Theory]
     [InlineData(ImageOrigin.Built, 3, false, null, '2')]
     [InlineData(ImageOrigin.Built, 1, false, null, '1')]
-    [InlineData(ImageOrigin.Sent, 3, false, null, '1')]
+    [InlineData(ImageOrigin.Sent, 3, false, null, '2')]
     [InlineData(ImageOrigin.Built, 3, true, null, '1')]
     [InlineData(ImageOrigin.Built, 3, false, '1', '1')]
-    public async Task A_newer_build_on_a_node_is_deployed_unless_the_client_has_the_image(
+    public async Task A_newer_image_on_a_node_is_deployed_unless_the_client_has_the_image(
         ImageOrigin origin,
         int day,
         bool keepsFiles,
@@ -67,19 +70,83 @@ public sealed class LocalImageDeployTests : IAsyncLifetime
     )
     {
         await DeployAsync(ApiRig.Compose(Compose), local: '1');
-        NodeImage[] images =
-        [
+        await ReportAsync(
             CreateImage('1', ImageOrigin.Sent, day: 2),
             CreateImage('2', origin, day) with
             {
-                Tags = ["shop/web:latest"],
-            },
-        ];
-        await _rig.Store.UpdateAsync(tx => tx.Put(new ImageInventory(tx.State.Nodes.Single().Id, images)), Ct);
+                Tags = [Name],
+            }
+        );
 
         await DeployAsync(ApiRig.Compose(Compose) with { KeepsFiles = keepsFiles }, local);
 
         Assert.Equal(CreateId(runs), Running.ImageIdentity);
+    }
+
+    [Fact]
+    public async Task A_service_that_is_built_on_a_node_follows_the_name_back_to_an_earlier_build()
+    {
+        await DeployAsync(ApiRig.Compose(Compose), local: '1');
+        await DeployAsync(ApiRig.Compose(Compose), local: '2');
+        await ReportAsync(
+            CreateImage('1', ImageOrigin.Built, day: 1) with
+            {
+                Tags = [Name],
+            },
+            CreateImage('2', ImageOrigin.Built, day: 2)
+        );
+
+        await DeployAsync(ApiRig.Compose(Compose));
+
+        Assert.Equal(CreateId('1'), Running.ImageIdentity);
+    }
+
+    [Fact]
+    public async Task An_image_that_was_sent_for_a_command_is_not_released_by_a_later_deploy()
+    {
+        await DeployAsync(ApiRig.Compose(Compose), local: '1');
+        var kept = KeptImageName.Format(new("shop", "web"), CreateId('2'));
+        await ReportAsync(
+            CreateImage('1', ImageOrigin.Sent, day: 1),
+            CreateImage('2', ImageOrigin.Sent, day: 2) with
+            {
+                Tags = [Name, kept],
+            }
+        );
+
+        await DeployAsync(ApiRig.Compose(Compose) with { ResolveImage = ImageTagResolutionMode.Always });
+
+        Assert.Equal(CreateId('1'), Running.ImageIdentity);
+    }
+
+    [Fact]
+    public async Task A_client_is_warned_if_its_image_is_older_than_the_one_that_runs()
+    {
+        await ReportAsync(CreateImage('1', ImageOrigin.Sent, day: 1), CreateImage('2', ImageOrigin.Sent, day: 2));
+        await DeployAsync(ApiRig.Compose(Compose), local: '2');
+
+        var change = await DeployAsync(ApiRig.Compose(Compose), local: '1');
+
+        Assert.Contains(change.Warnings, warning => warning.Contains("was built before", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData('1', "sources")]
+    [InlineData('2', "")]
+    public async Task A_built_image_that_no_node_has_counts_as_changed(char onNode, string hash)
+    {
+        var inputs = new Dictionary<string, string> { ["web"] = "sources" };
+        await DeployAsync(
+            ApiRig.Compose("services: {web: {build: .}}") with
+            {
+                BuildInputs = inputs,
+            },
+            '1',
+            isBuilt: true
+        );
+        await ReportAsync(CreateImage(onNode, ImageOrigin.Sent, day: 1));
+
+        Assert.Equal(hash, Assert.Single((await _rig.CallAsync(StackApi.GetInputs.Bind("shop"))).Builds).InputHash);
     }
 
     [Theory]
@@ -110,7 +177,10 @@ public sealed class LocalImageDeployTests : IAsyncLifetime
             CreatedAt = DateTimeOffset.UnixEpoch.AddDays(day),
         };
 
-    private async Task DeployAsync(DeployRequest request, char? local = null, bool isBuilt = false)
+    private async Task ReportAsync(params NodeImage[] images) =>
+        await _rig.Store.UpdateAsync(tx => tx.Put(new ImageInventory(tx.State.Nodes.Single().Id, images)), Ct);
+
+    private async Task<StackChangeResponse> DeployAsync(DeployRequest request, char? local = null, bool isBuilt = false)
     {
         Dictionary<string, string> images = local is { } digit ? new() { ["web"] = CreateId(digit) } : [];
         var bundle = isBuilt
@@ -123,9 +193,10 @@ public sealed class LocalImageDeployTests : IAsyncLifetime
                 LocalImages = images,
             };
         using var response = await _rig.DeployAsync("shop", request with { Bundle = bundle });
-        await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse);
+        var change = await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse);
         await _rig.WaitUntilAsync(state =>
             state.Deployments.All(deployment => deployment.State == DeploymentState.Succeeded)
         );
+        return change;
     }
 }
