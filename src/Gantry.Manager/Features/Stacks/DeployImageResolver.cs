@@ -74,7 +74,7 @@ internal sealed class DeployImageResolver(Snapshot state, StackSpec stack, Deplo
             return request.Bundle;
 
         var images = new Dictionary<string, string>(request.Bundle.LocalImages);
-        foreach (var spec in stack.Services.Where(spec => spec.Build is null))
+        foreach (var spec in stack.Services.Where(spec => !IsBuiltByStack(spec.Container.Image)))
         {
             var isFromClient = !request.KeepsFiles && images.ContainsKey(spec.Name);
             if (!isFromClient && FindOnNodes(spec) is { } named)
@@ -108,6 +108,10 @@ internal sealed class DeployImageResolver(Snapshot state, StackSpec stack, Deplo
             ? revision
             : null;
     }
+
+    // Its sources decide which image that is, also for the services that only name it.
+    private bool IsBuiltByStack(string image) =>
+        stack.Services.Any(spec => spec.Build is not null && ImageReferenceParser.AreSame(spec.Container.Image, image));
 
     private string? FindOnNodes(ServiceSpec spec)
     {
