@@ -27,6 +27,10 @@ public sealed partial class CorpusPlanTests(ITestOutputHelper output)
         Assert.SkipWhen(corpus is null, "The corpus is not here: set GANTRY_CORPUS.");
 
         await using var rig = await ApiRig.StartAsync();
+
+        // A plan with `pull_policy: always` needs the answer of a registry.
+        var digest = $"sha256:{new string('1', 64)}";
+        rig.Worker = command => ScriptedWorker.ResolveImages(command, digest);
         var (accepted, planned) = (0, 0);
         foreach (
             var file in corpus.Files().Where(f => ComposeReader.Read("stack", f.Bundle) is ComposeReadResult.ValidStack)
