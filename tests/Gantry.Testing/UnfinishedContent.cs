@@ -22,7 +22,15 @@ internal sealed class UnfinishedContent(int bytes, Task finish) : HttpContent
         await stream.WriteAsync(new byte[bytes], cancellationToken);
         await stream.FlushAsync(cancellationToken);
         _sent.TrySetResult();
-        await finish.WaitAsync(cancellationToken);
+        try
+        {
+            await finish.WaitAsync(cancellationToken);
+        }
+        catch (OperationCanceledException ex)
+        {
+            // HttpClient reports a reset during a write as HttpRequestException, and would pass on this one as it is.
+            throw new IOException("The request has ended before its body.", ex);
+        }
     }
 
     protected override bool TryComputeLength(out long length)

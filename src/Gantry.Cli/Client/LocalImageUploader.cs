@@ -60,10 +60,9 @@ internal sealed class LocalImageUploader(ApiClient api, Printer printer, bool is
         foreach (var users in images)
         {
             var isBuilt = bundle.BuiltImages.ContainsKey(users.First().Name);
-            if (
-                found.FirstOrDefault(i => i.Is(users.Key)) is not { } image
-                || !(isBuilt || await IsLocalAsync(image, users.Key, listed, ct))
-            )
+            if (found.FirstOrDefault(i => i.Is(users.Key)) is not { } image)
+                continue;
+            if (!isBuilt && (!await IsLocalAsync(image, users.Key, listed, ct) || IsOutdated(image, users.Key, listed)))
                 continue;
             image = await _docker.SelectPlatformAsync(image, nodeArchitectures, ct);
             var id = image.ComputeContentId();
@@ -138,6 +137,19 @@ internal sealed class LocalImageUploader(ApiClient api, Printer printer, bool is
         // An engine before 29.2 does not know where an image came from.
         var exact = ImageReferenceParser.WithDigest(name, image.Id);
         return (await api.CallAsync(ImageApi.GetDigest.WithQuery("name", exact), ct)).Digest is null;
+    }
+
+    private bool IsOutdated(LocalImageDetails image, string name, IReadOnlyList<ImageItem> listed)
+    {
+        var newest = listed
+            .Where(item => ImageReferenceParser.AreSame(item.Reference, name))
+            .MaxBy(item => item.BuiltAt);
+        if (!image.WasTaggedBefore(newest?.BuiltAt) || newest!.Identity == image.ComputeContentId())
+            return false;
+        printer.WriteNote(
+            $"Image {name} was built on a node after you built yours, so yours is not used. To deploy yours, build it again."
+        );
+        return true;
     }
 
     private static bool RunsLocalImage(ImageItem item, string name) =>

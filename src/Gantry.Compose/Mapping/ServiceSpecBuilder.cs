@@ -2,6 +2,8 @@ using System.Collections.ObjectModel;
 using System.Net;
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
+using Gantry.Model.Ids;
+using Gantry.Model.Images;
 using Gantry.Model.Networks;
 using Gantry.Model.Services;
 
@@ -109,13 +111,18 @@ internal sealed class ServiceSpecBuilder(
                 ?? (declaration.IsAwaited ? new RestartPolicy(RestartCondition.OnFailure) : RestartPolicy.Default);
 
     // Compose's default name for an image that the file does not name.
-    private ContainerSpec WithDefaultImage(ContainerSpec container) =>
-        declaration.Build is not null && container.Image.Length == 0
-            ? container with
-            {
-                Image = $"{declaration.Scope.StackName}-{declaration.Name}".ToLowerInvariant(),
-            }
-            : container;
+    private ContainerSpec WithDefaultImage(ContainerSpec container)
+    {
+        if (declaration.Build is null || container.Image.Length > 0)
+            return container;
+
+        // A service may have a name that no image can have, such as "web_".
+        var name = $"{declaration.Scope.StackName}-{declaration.Name}".ToLowerInvariant();
+        return container with
+        {
+            Image = ClusterRegistry.IsRepository(name) ? name : $"gantry-{StableHash.ComputeSha256Hex(name)[..12]}",
+        };
+    }
 
     private SortedDictionary<string, string> BuildEnvironment()
     {

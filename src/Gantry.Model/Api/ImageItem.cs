@@ -17,6 +17,9 @@ public sealed record ImageItem(string Reference, string? Identity, bool IsLocal,
     /// <summary>Whether the registry lacks its layers, as after a restore on a new machine. It must be pushed again.</summary>
     public bool IsIncomplete { get; init; }
 
+    /// <summary>When a node built it, if it still has this name there.</summary>
+    public DateTimeOffset? BuiltAt { get; init; }
+
     /// <summary>Names of the nodes that have it.</summary>
     public IReadOnlyList<string> Nodes { get; init; } = [];
 }

@@ -35,6 +35,9 @@ internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IA
         var home = Directory.CreateDirectory(Path.Combine(server.Folder, RandomStack.CreateName("home")));
         CopySamples(home.FullName);
         var client = new Client(server, home.FullName);
+
+        // The node's busybox stands for an image of a registry. A client with that engine would see that it is in none.
+        client.Variables["DOCKER_HOST"] = $"unix://{home.FullName}/no-docker.sock";
         var clock = new SteadyText();
         await NameWhatVariesAsync(clock, client, ct);
         var stacks = story.Stacks.ToDictionary(s => s, RandomStack.CreateName);

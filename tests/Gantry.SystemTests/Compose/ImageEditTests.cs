@@ -56,6 +56,7 @@ public sealed class ImageEditTests
             Assert.InRange(await project.CountReceivedAsync() - before, 1, MaxEditBytes);
         }
 
+        await ExpectLastBuildToWinAsync(project, edits);
         Assert.Contains("already up to date", await project.UpAsync(), StringComparison.Ordinal);
         foreach (var server in project.Servers)
             await server.Engine.RunDockerAsync(Ct, "image", "prune", "--force");
@@ -63,6 +64,38 @@ public sealed class ImageEditTests
         await project.ExpectAsync(0);
 
         await LoseServersAndRestoreAsync(cluster, project);
+    }
+
+    [Fact]
+    public async Task A_bundle_has_the_code_in_its_folder_and_a_later_edit_is_deployed()
+    {
+        await using var cluster = await LabCluster.StartAsync(workers: 1, Ct, spares: 1);
+        var project = new Project(cluster);
+        await project.CreateAsync();
+
+        await project.WritePageAsync("built", 1);
+        await project.BuildAsync(project.Laptop, "server");
+        await project.RunAsync("gantry bundle create shop.bundle; gantry bundle load shop.bundle --yes");
+        Assert.Contains("built 1", await ReadPagesAsync(project.Servers.First()));
+
+        await project.WritePageAsync("built", 2);
+        await project.UpAsync();
+        Assert.Contains("built 2", await ReadPagesAsync(project.Servers.First()));
+    }
+
+    // The laptop's second build comes from its cache, so that image is the older one.
+    private static async Task ExpectLastBuildToWinAsync(Project project, int edit)
+    {
+        var server = project.Servers.First();
+        await project.WritePageAsync("laptop", edit + 1);
+        await project.BuildOnServerAsync(server, "laptop");
+        await project.UpAsync();
+        Assert.Contains($"laptop {edit + 1}", await ReadPagesAsync(server));
+
+        await project.WritePageAsync("laptop", edit);
+        await project.BuildAsync(project.Laptop, "laptop");
+        await project.UpAsync();
+        await project.ExpectAsync(edit);
     }
 
     private static async Task LoseServersAndRestoreAsync(LabCluster cluster, Project project)
@@ -145,17 +178,21 @@ public sealed class ImageEditTests
         public async Task EditAsync(int edit)
         {
             foreach (var service in Services)
-                await File.WriteAllTextAsync(
-                    Path.Combine(cluster.ClientFolder, service, "page"),
-                    $"{service} {edit}",
-                    Ct
-                );
+                await WritePageAsync(service, edit);
             await BuildAsync(Laptop, "laptop");
-            var builder = cluster.Lab.Machines[edit % 2];
-            await BuildAsync(builder, "server");
+            await BuildOnServerAsync(cluster.Lab.Machines[edit % 2], "server");
+            await UpAsync();
+        }
+
+        public Task WritePageAsync(string service, int edit) =>
+            File.WriteAllTextAsync(Path.Combine(cluster.ClientFolder, service, "page"), $"{service} {edit}", Ct);
+
+        public async Task BuildOnServerAsync(LabMachine server, string service)
+        {
+            await BuildAsync(server, service);
 
             // A node reports its images a moment after a build.
-            var built = (await builder.Engine.Engine.Images.InspectAsync("localhost/server", Ct)).ComputeContentId();
+            var built = (await server.Engine.Engine.Images.InspectAsync($"localhost/{service}", Ct)).ComputeContentId();
             await Eventually.HoldsAsync(
                 async _ =>
                     (await cluster.RunGantryAsync(Ct, "image", "ls")).Output.Contains(built, StringComparison.Ordinal),
@@ -163,7 +200,6 @@ public sealed class ImageEditTests
                 () => RunAsync("gantry image ls"),
                 Ct
             );
-            await UpAsync();
         }
 
         public Task<string> UpAsync() => RunAsync("gantry up --yes");
@@ -189,7 +225,7 @@ public sealed class ImageEditTests
             return (await command.RunScriptAsync(script, Ct)).ExpectSuccess().Output;
         }
 
-        private Task<string> BuildAsync(LabMachine machine, string service) =>
+        public Task<string> BuildAsync(LabMachine machine, string service) =>
             machine.Engine.RunDockerAsync(
                 Ct,
                 "build",

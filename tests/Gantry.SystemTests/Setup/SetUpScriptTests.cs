@@ -21,7 +21,7 @@ public sealed class SetUpScriptTests : IDisposable
     [Theory]
     [InlineData(
         "apt-get",
-        "apt-get -q update|apt-get -q -y -o DPkg::Lock::Timeout=300 install --no-install-recommends docker.io apparmor ca-certificates tzdata"
+        "apt-get -q update|apt-get -q -y install --no-install-recommends docker.io apparmor ca-certificates tzdata"
     )]
     [InlineData("dnf", "dnf -q -y install moby-engine")]
     [InlineData("apk", "apk add --quiet docker")]

@@ -44,7 +44,7 @@ public sealed class SecretLeakTests(LocalEngine engine) : IDisposable
     {
         await using var server = await ServerProcess.StartAsync(engine, Ct);
         await server.WaitForLocalNodeAsync(Ct);
-        var stack = RandomStack.CreateName("canary");
+        var stack = RandomStack.CreateName("leak");
         await WriteAsync("compose.yaml", Compose);
         await WriteAsync("file", Canary);
         await WriteAsync("conf", "password = {{secret \"file\"}}");

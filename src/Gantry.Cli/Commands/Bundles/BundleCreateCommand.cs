@@ -23,7 +23,7 @@ internal sealed class BundleCreateCommand(CommandContext context, DeployRequestB
         var files = new StackFileOptions(shared.Common.Project);
         var build = new Option<bool>("--build")
         {
-            Description = "First build the images of services that have `build:`, using Docker on this machine",
+            Description = "Also build the services that have both `build:` and `image:`, using Docker on this machine",
         };
         var architecture = new Option<string?>("--arch")
         {
@@ -31,7 +31,12 @@ internal sealed class BundleCreateCommand(CommandContext context, DeployRequestB
             HelpName = "ARCH",
         };
         return files
-            .AddTo(new Command("create", "Write a stack's files and images into one file. Missing images are pulled"))
+            .AddTo(
+                new Command(
+                    "create",
+                    "Write a stack's files and images into one file. Images are built or pulled as necessary"
+                )
+            )
             .With(file, build, architecture, files.ProjectRoot, files.MaxMountSize)
             .WithAction(shared, async (context, ct) =>
             {
@@ -41,10 +46,10 @@ internal sealed class BundleCreateCommand(CommandContext context, DeployRequestB
                     stack: null,
                     prune: true,
                     strict: false,
-                    builds: context.Get(build) ? BuildMode.Always : BuildMode.Never
+                    builds: context.Get(build) ? BuildMode.Always : BuildMode.IfChanged
                 );
                 var gathered = await builder.BuildAsync(
-                    await builder.ReadOfflineAsync(ct),
+                    await builder.ReadOfflineAsync(context.Get(architecture), ct),
                     skipped: [],
                     isDryRun: false,
                     ct
@@ -91,6 +96,7 @@ internal sealed class BundleCreateCommand(CommandContext context, DeployRequestB
             var index = new BundleIndex(BundleIndex.CurrentVersion, stack.Name, files, images)
             {
                 Sources = sources.Count == 0 ? null : sources,
+                BuildInputs = builder.BuildInputs,
             };
             var (checksum, bytes) = await writer.CompleteAsync(index, ct);
             context.Printer.WriteNote($"Wrote stack {stack.Name} to {file} ({ByteSizeFormatter.Format(bytes)}).");

@@ -13,6 +13,9 @@ internal sealed record BundleIndex(int Version, string Stack, Bundle Files, IRea
     /// <summary>The sources of the relative bind mounts; null if there are none.</summary>
     public IReadOnlyList<ProjectSource>? Sources { get; init; }
 
+    /// <inheritdoc cref="Model.Api.DeployRequest.BuildInputs"/>
+    public IReadOnlyDictionary<string, string>? BuildInputs { get; init; }
+
     public static string GetChunkPath(string digest) => $"chunks/{digest.Split(':')[^1]}";
 }
 

@@ -76,6 +76,7 @@ internal sealed class BundleLoadCommand(CommandContext context, BundleFileReader
         {
             AllowEmptyVolumes = allowsEmptyVolumes,
             Sources = index.Sources,
+            BuildInputs = index.BuildInputs,
         };
         return await DeployCommand.SubmitAsync(context, index.Stack, request, bundle.ReadChunk, ct);
     }

@@ -52,6 +52,9 @@ internal sealed class DeployRequestBuilder(
     /// <summary>Used instead of the services that the options name.</summary>
     public ServiceSelection? Selection { get; init; }
 
+    /// <inheritdoc cref="DeployRequest.BuildInputs"/>
+    public IReadOnlyDictionary<string, string>? BuildInputs => _built.Inputs.Count == 0 ? null : _built.Inputs;
+
     private ComposeFileOptions Source =>
         Files
         ?? new(
@@ -129,7 +132,7 @@ internal sealed class DeployRequestBuilder(
                 AllowEmptyVolumes = AllowsEmptyVolumes,
                 Sources = await ScanSourcesAsync(gathered, ct),
                 InPlace = context.Get(options.InPlace),
-                BuildInputs = _built.Inputs.Count == 0 ? null : _built.Inputs,
+                BuildInputs = BuildInputs,
                 UsesIgnoredOverride = _overrideAnswer,
             }
         );
@@ -191,9 +194,18 @@ internal sealed class DeployRequestBuilder(
         return gathered;
     }
 
-    /// <summary>Like <see cref="ReadAsync"/>, without a server.</summary>
-    public async Task<GatheredComposeBundle> ReadOfflineAsync(CancellationToken ct) =>
-        PrintNotes(await new LocalProject(context.Environment, Source).GatherWholeAsync(ct));
+    /// <summary>Like <see cref="ReadAsync"/>, for a cluster that cannot be asked and does not have the stack.</summary>
+    /// <param name="architecture">Of its nodes; null for that of this machine.</param>
+    public async Task<GatheredComposeBundle> ReadOfflineAsync(string? architecture, CancellationToken ct)
+    {
+        _inputs = new DeployInputs(
+            new Dictionary<string, string>(),
+            [],
+            architecture is null ? [] : [architecture],
+            null
+        );
+        return PrintNotes(await new LocalProject(context.Environment, Source).GatherWholeAsync(ct));
+    }
 
     /// <summary>Builds the images that need it, and adds their IDs.</summary>
     /// <inheritdoc cref="ProjectBuilder.BuildForDeployAsync" path="/param"/>

@@ -105,6 +105,7 @@ internal static class ImageItemMapper
         item with
         {
             Bytes = onNodes.Count > 0 ? onNodes[0].Image.Bytes : 0,
+            BuiltAt = onNodes.Where(n => n.IsBuiltAs(item.Reference)).Max(n => n.Image.CreatedAt),
             Nodes = [.. onNodes.Select(n => n.Node).Distinct().Order(StringComparer.Ordinal)],
         };
 
@@ -130,7 +131,11 @@ internal static class ImageItemMapper
         }
     }
 
-    private sealed record ImageOnNode(string Node, NodeImage Image);
+    private sealed record ImageOnNode(string Node, NodeImage Image)
+    {
+        public bool IsBuiltAs(string name) =>
+            Image.Origin == ImageOrigin.Built && Image.Is(ImageReferenceParser.ToFamiliarName(name));
+    }
 
     private sealed record ImageUser(Service Service, ServiceRevision? Revision)
     {

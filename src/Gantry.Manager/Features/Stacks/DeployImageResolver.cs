@@ -66,25 +66,32 @@ internal sealed class DeployImageResolver(Snapshot state, StackSpec stack, Deplo
     /// <param name="access">The images of deployers have no names on the nodes, so one with that name is not theirs.</param>
     public Bundle AddImagesOfNodes(AccessLevel access)
     {
-        if (
-            access < AccessLevel.Operate
-            || !LooksForNewerImages
-            || request.ResolveImage == ImageTagResolutionMode.Never
-        )
+        if (access < AccessLevel.Operate)
             return request.Bundle;
 
         var images = new Dictionary<string, string>(request.Bundle.LocalImages);
+        foreach (var (spec, named) in ListOnNodes())
+            images[spec.Name] = named;
+        return request.Bundle with { LocalImages = images };
+    }
+
+    /// <summary>Tells a deployer that a service which is built on a node is not up to date.</summary>
+    public IEnumerable<string> ListWithheldImages(AccessLevel access) =>
+        from found in access < AccessLevel.Operate ? ListOnNodes() : []
+        let running = FindRunning(found.Spec)!
+        where IsBuiltOnNode(running.ImageIdentity!) && (running.ImageContent ?? running.ImageIdentity) != found.Image
+        select $"Image {found.Spec.Container.Image} was built again on a node, and is not deployed. That needs the role operator.";
+
+    private IEnumerable<(ServiceSpec Spec, string Image)> ListOnNodes()
+    {
+        if (!LooksForNewerImages || request.ResolveImage == ImageTagResolutionMode.Never)
+            yield break;
         foreach (var spec in stack.Services.Where(spec => !IsBuiltByStack(spec.Container.Image)))
         {
-            var isFromClient = !request.KeepsFiles && images.ContainsKey(spec.Name);
+            var isFromClient = !request.KeepsFiles && request.Bundle.LocalImages.ContainsKey(spec.Name);
             if (!isFromClient && FindOnNodes(spec) is { } named)
-                images[spec.Name] = named;
+                yield return (spec, named);
         }
-
-        return request.Bundle with
-        {
-            LocalImages = images,
-        };
     }
 
     private IEnumerable<ServiceSpec> ListNeedingLookup() =>
@@ -120,9 +127,11 @@ internal sealed class DeployImageResolver(Snapshot state, StackSpec stack, Deplo
         var named = state.ListCopies(spec.Container.Image).Where(WasNamedByUser).MaxBy(copy => copy.CreatedAt);
 
         // A service that was built on a node follows the name there also to an earlier build, as after a reverted edit.
-        var followsNodes = state.ListCopies(identity).Exists(copy => copy.Origin == ImageOrigin.Built);
-        return followsNodes || named?.CreatedAt > FindBuildTime(identity) ? named?.ContentId : null;
+        return IsBuiltOnNode(identity) || named?.CreatedAt > FindBuildTime(identity) ? named?.ContentId : null;
     }
+
+    private bool IsBuiltOnNode(string image) =>
+        state.ListCopies(image).Exists(copy => copy.Origin == ImageOrigin.Built);
 
     // An image that was sent for a deploy or a command keeps its name on the node, also when another has replaced it.
     private static bool WasNamedByUser(NodeImage image) =>

@@ -82,7 +82,14 @@ internal sealed class DeployResolver(
             [
                 .. deploy.Notes,
                 .. project.Notes,
-                new("local_image", [.. resolver.ListNotes(), .. resolver.ListOlderImages()]),
+                new(
+                    "local_image",
+                    [
+                        .. resolver.ListNotes(),
+                        .. resolver.ListOlderImages(),
+                        .. resolver.ListWithheldImages(call.Caller.Access),
+                    ]
+                ),
                 .. SingleHostChecks.FindNotes(store.Current, stack, call.IsDryRun),
                 .. compose.Notices,
             ],

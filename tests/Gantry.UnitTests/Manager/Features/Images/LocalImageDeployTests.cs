@@ -4,6 +4,7 @@ using Gantry.Model.Deployments;
 using Gantry.Model.Images;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
+using Gantry.UnitTests.Manager.Features.Users;
 using Gantry.UnitTests.Manager.Transport;
 using Gantry.Wire;
 
@@ -99,6 +100,51 @@ public sealed class LocalImageDeployTests : IAsyncLifetime
         await DeployAsync(ApiRig.Compose(Compose));
 
         Assert.Equal(CreateId('1'), Running.ImageIdentity);
+    }
+
+    [Theory]
+    [InlineData('1', false)]
+    [InlineData('2', true)]
+    public async Task A_deployer_is_told_about_a_new_build_on_a_node_but_cannot_deploy_it(char named, bool isTold)
+    {
+        await DeployAsync(ApiRig.Compose(Compose), local: '1');
+        await ReportAsync(
+            CreateImage('1', ImageOrigin.Built, day: 1),
+            CreateImage(named, ImageOrigin.Built, day: 2) with
+            {
+                Tags = [Name],
+            }
+        );
+        var deployer = ("Authorization", await UserTests.CreateTokenAsync(_rig, "dora", "deployer:shop"));
+
+        using var response = await _rig.DeployAsync("shop", Compose, headers: deployer);
+
+        var change = await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse);
+        Assert.Equal(
+            isTold,
+            change.Warnings.Any(warning => warning.Contains("needs the role operator", StringComparison.Ordinal))
+        );
+        Assert.Equal(CreateId('1'), Running.ImageIdentity);
+    }
+
+    [Theory]
+    [InlineData("Web", "shop-web")]
+    [InlineData("web_", "gantry-[0-9a-f]{12}")]
+    [InlineData("a._b", "gantry-[0-9a-f]{12}")]
+    public async Task The_image_of_a_build_has_a_name_that_Docker_accepts(string service, string image)
+    {
+        var request = ApiRig.Compose($"services: {{{service}: {{build: .}}}}");
+        var built = new Dictionary<string, string> { [service] = CreateId('1') };
+
+        using var response = await _rig.DeployAsync(
+            "shop",
+            request with
+            {
+                Bundle = request.Bundle with { BuiltImages = built },
+            }
+        );
+
+        Assert.Matches($"^{image}$", Assert.Single(_rig.Store.Current.Services).Spec.Container.Image);
     }
 
     [Fact]
