@@ -25,13 +25,9 @@ public sealed class PageTroubleTests
           db: {image: busybox:1.36, init: true, command: sleep 100000}
         """;
 
-    private const string Registry = $$"""
+    private const string Broken = $$"""
         services:
-          errors:
-            image: busybox:1.36
-            init: true
-            network_mode: host
-            command: [sh, -ec, "cd /tmp; echo \"{{Markup}}\" > /error.html; echo E404:/error.html > /conf; exec httpd -f -p 127.0.0.1:5000 -c /conf"]
+          app: {image: busybox:1.36, command: ["{{Markup}}"]}
         """;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -53,7 +49,6 @@ public sealed class PageTroubleTests
         await browser.SaveScreenshotAsync("first-visit");
         await browser.CreateUserAsync();
         await cluster.Server.Api.DeployAsync("shop", Compose, Ct);
-        await cluster.Server.DeployAndWaitAsync("registry", Registry, Ct);
 
         // S41, S42: container output and file content are shown as plain text, with the user's local time.
         await browser.OpenAsync("services/shop_web?tab=logs");
@@ -71,15 +66,11 @@ public sealed class PageTroubleTests
         await page.GetByText("javascript:document.title='ran'", new() { Exact = true }).First.ClickAsync();
         Assert.Equal(0, await page.Locator("a[href^=javascript], main svg[onload]").CountAsync());
 
-        // Markup in a registry's response.
-        var rejected = await cluster.Server.Api.DeployAsync(
-            "pulled",
-            "services: {app: {image: '127.0.0.1:5000/app:1'}}",
-            Ct
-        );
+        // Markup in an error of the engine.
+        var rejected = await cluster.Server.Api.DeployAsync("broken", Broken, Ct);
         await browser.OpenAsync($"deployments/{rejected.DeploymentId}");
         await page.GetByText(Markup).First.WaitForAsync();
-        (await cluster.RunGantryAsync(Ct, "stack", "rm", "pulled", "registry", "--yes")).ExpectSuccess();
+        (await cluster.RunGantryAsync(Ct, "stack", "rm", "broken", "--yes")).ExpectSuccess();
 
         // Markup in a label, and in a token name, which also appears in an event.
         (await cluster.RunGantryAsync(Ct, "node", "update", "m1", "--label-add", $"markup={Markup}")).ExpectSuccess();
