@@ -1,6 +1,7 @@
 using Gantry.Model.Images;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
+using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Docker;
@@ -9,7 +10,9 @@ namespace Gantry.Worker.Docker;
 /// <param name="Gone">Images in the worker's memory that are no longer on the engine.</param>
 /// <param name="Used">Images that a container or a kept revision needs.</param>
 /// <param name="ToRemove">The images to remove, least recently used first.</param>
-/// <param name="ToUntag">Our tags on unused images that stay, because they have a name from somebody else.</param>
+/// <param name="ToUntag">
+/// Our tags that images which stay do not need: unused ones with a name from somebody else, and those that stacks have shared.
+/// </param>
 internal sealed record ImageGarbageCollectionPlan(
     IReadOnlyList<string> Gone,
     IReadOnlyList<string> Used,
@@ -49,7 +52,10 @@ internal sealed record ImageGarbageCollectionPlan(
             [.. pulled.Where(p => !present.ContainsKey(p.Id)).Select(p => p.Id)],
             [.. used.Select(p => p.Id)],
             [.. unused[true].Select(p => present[p.Id])],
-            [.. keptTags.Where(KeptImageName.Is)]
+            [
+                .. keptTags.Where(KeptImageName.Is),
+                .. ListTagsOfAbsentStacks(used.Select(p => present[p.Id]), containers),
+            ]
         );
     }
 
@@ -86,6 +92,25 @@ internal sealed record ImageGarbageCollectionPlan(
 
     /// <summary>Returns the names without the placeholders that lists show for missing names.</summary>
     public static IReadOnlyList<string> WithoutPlaceholders(IEnumerable<string> names) => [.. names.Except(NoNames)];
+
+    // Each preview would leave its tags on the images that it shares with a running stack. One tag for an ID keeps an image.
+    private static IEnumerable<string> ListTagsOfAbsentStacks(
+        IEnumerable<ImageSummary> images,
+        IReadOnlyList<ContainerSummary> containers
+    )
+    {
+        var stacks = containers
+            .Select(c => c.Labels.GetValueOrDefault(GantryObjectLabels.Stack))
+            .OfType<string>()
+            .Distinct()
+            .ToList();
+        return images
+            .SelectMany(image => image.RepoTags.Where(KeptImageName.Is).GroupBy(KeptImageName.FindId))
+            .Where(tags => tags.Any(IsOfPresentStack))
+            .SelectMany(tags => tags.Where(tag => !IsOfPresentStack(tag)));
+
+        bool IsOfPresentStack(string tag) => stacks.Exists(stack => KeptImageName.IsOfStack(tag, stack));
+    }
 
     // No later deploy asks for it again.
     private static bool IsBuiltByCluster(ImageSummary image) => image.Labels.ContainsKey(ClusterBuild.ImageLabel);

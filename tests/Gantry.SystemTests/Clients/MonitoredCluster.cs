@@ -41,7 +41,13 @@ internal sealed class MonitoredCluster : IAsyncDisposable
         CancellationToken ct
     )
     {
-        var cluster = await LabCluster.StartAsync(workers: 2, ct, variables: variables);
+        // Debian's cAdvisor knows only the classic image store. The version that the stack pins knows both.
+        var cluster = await LabCluster.StartAsync(
+            workers: 2,
+            ct,
+            variables: variables,
+            containerdStores: [false, false, false]
+        );
         var receiver = new WebhookReceiver(
             await cluster.ServerMachine.Network.BindAsync(cluster.ServerMachine.Address)
         );

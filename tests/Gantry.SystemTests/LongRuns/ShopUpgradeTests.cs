@@ -66,7 +66,7 @@ public sealed class ShopUpgradeTests
         var containers = ListContainers(cluster);
 
         (await cluster.RunGantryAsync(ct, "cluster", "upgrade", "--to", GantryBinary.Path)).ExpectSuccess();
-        await cluster.Server.DeployAndWaitAsync("groups", FormatGroups(version: 1), ct);
+        Assert.Null((await cluster.Server.Api.DeployAsync("groups", FormatGroups(version: 1), ct)).DeploymentId);
 
         foreach (var machine in cluster.Lab.Machines)
             await machine.Network.RunAsync(ct, "cmp", GantryBinary.Path, machine.Network.Binary!);

@@ -126,7 +126,7 @@ internal sealed class DeployImageResolver(Snapshot state, StackSpec stack, Deplo
             return null;
         var named = state.ListCopies(spec.Container.Image).Where(WasNamedByUser).MaxBy(copy => copy.CreatedAt);
 
-        // A service that was built on a node follows the name there also to an earlier build, as after a reverted edit.
+        // A service that was built on a node follows the name there even to an older image, as after a reverted edit.
         return IsBuiltOnNode(identity) || named?.CreatedAt > FindBuildTime(identity) ? named?.ContentId : null;
     }
 
