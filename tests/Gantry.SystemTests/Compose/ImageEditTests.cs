@@ -60,10 +60,13 @@ public sealed class ImageEditTests
         Assert.Contains("already up to date", await project.UpAsync(), StringComparison.Ordinal);
         foreach (var server in project.Servers)
             await server.Engine.RunDockerAsync(Ct, "image", "prune", "--force");
-        await project.RunAsync("gantry rollback 1 --yes");
-        await project.ExpectAsync(0);
 
-        await LoseServersAndRestoreAsync(cluster, project);
+        // A stack keeps ten revisions, and the first one has no edit.
+        var earlier = edits - 2;
+        await project.RunAsync($"gantry rollback {earlier + 1} --yes");
+        await project.ExpectAsync(earlier);
+
+        await LoseServersAndRestoreAsync(cluster, project, earlier);
     }
 
     [Fact]
@@ -98,7 +101,7 @@ public sealed class ImageEditTests
         await project.ExpectAsync(edit);
     }
 
-    private static async Task LoseServersAndRestoreAsync(LabCluster cluster, Project project)
+    private static async Task LoseServersAndRestoreAsync(LabCluster cluster, Project project, int edit)
     {
         using var s3 = await S3Server.StartAsync(Ct, machine: project.Laptop);
         var key = s3.GetFile("recovery.key");
@@ -127,7 +130,7 @@ public sealed class ImageEditTests
             () => Task.FromResult($"all services run again\n{restored.Log}"),
             Ct
         );
-        Assert.Equal(Services.Select(service => $"{service} 0"), await ReadPagesAsync(spare));
+        Assert.Equal(Services.Select(service => $"{service} {edit}"), await ReadPagesAsync(spare));
     }
 
     private static async Task<IEnumerable<string>> ReadPagesAsync(LabMachine machine)
