@@ -102,7 +102,11 @@ internal sealed class DeployImageResolver(Snapshot state, StackSpec stack, Deplo
     // Otherwise, whoever registers the name in a public registry could replace an image that came from none.
     private bool NeedsAnswer(ServiceSpec spec)
     {
-        var image = request.Bundle.LocalImages.GetValueOrDefault(spec.Name) ?? FindRunning(spec)?.ImageIdentity;
+        var image = request.Bundle.LocalImages.GetValueOrDefault(spec.Name)
+            ?? FindRunning(spec)?.ImageIdentity
+            ?? InheritedImageFinder
+                .Find(state, stack.Name, spec.Name, spec.Container.Image, request.Origin)
+                ?.Container.BuiltImage;
         return spec.Container.PullPolicy == PullPolicy.Always || !state.IsFromNoRegistry(image ?? spec.Container.Image);
     }
 

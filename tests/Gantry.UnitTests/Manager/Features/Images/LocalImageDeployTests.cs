@@ -54,6 +54,21 @@ public sealed class LocalImageDeployTests : IAsyncLifetime
         Assert.Equal((lookups, CreateId(runs)), (_lookups, ImageReferenceParser.GetIdOrDigest(Running.ImageIdentity!)));
     }
 
+    [Fact]
+    public async Task No_registry_is_asked_for_its_name_when_another_service_begins_to_use_it()
+    {
+        await DeployAsync(ApiRig.Compose(Compose), local: '1');
+
+        var request = ApiRig.Compose($"services: {{web: {{image: docker.io/shop/web}}, worker: {{image: '{Name}'}}}}");
+        await DeployAsync(request with { ResolveImage = ImageTagResolutionMode.Always });
+
+        Assert.Equal(0, _lookups);
+        Assert.Equal(
+            [CreateId('1'), CreateId('1')],
+            _rig.Store.Current.Services.Select(service => service.Spec.Container.BuiltImage)
+        );
+    }
+
     /// <param name="day">When the image with the name was made. The one that runs is of day 2.</param>
     /// <param name="keepsFiles">As in a change of a variable.</param>
     [Theory]
