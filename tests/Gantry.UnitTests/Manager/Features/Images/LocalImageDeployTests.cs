@@ -159,7 +159,10 @@ public sealed class LocalImageDeployTests : IAsyncLifetime
             }
         );
 
-        Assert.Matches($"^{image}$", Assert.Single(_rig.Store.Current.Services).Spec.Container.Image);
+        Assert.Matches(
+            $"^{image}$",
+            Assert.Single(_rig.Store.Current.FindNewestRevision("shop")!.Services).Container.Image
+        );
     }
 
     [Fact]
