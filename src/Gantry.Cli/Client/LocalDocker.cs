@@ -175,7 +175,7 @@ internal sealed record LocalImageDetails(string Id, long Size)
 
     public EngineImageIdentity? Identity { get; init; }
 
-    public LocalImageMetadata? Metadata { get; init; }
+    public EngineImageMetadata? Metadata { get; init; }
 
     /// <summary>The platform that was chosen from several; null for that of the engine.</summary>
     public string? Platform { get; init; }
@@ -183,16 +183,13 @@ internal sealed record LocalImageDetails(string Id, long Size)
     /// <summary>See <see cref="ImageContentId"/>.</summary>
     public string ComputeContentId() => ImageContentId.Compute(Os, Architecture, RootFS?.Layers ?? [], Config);
 
-    /// <summary>A build from the cache tags an image again, so a reverted edit counts as new. An unknown time is in year 1.</summary>
+    /// <summary>A build from the cache tags an image again, so a reverted edit counts as new.</summary>
     public bool WasTaggedBefore(DateTimeOffset? time) => Metadata?.LastTagTime is { Year: > 1 } tagged && tagged < time;
 
     /// <param name="image">The image reference or ID.</param>
     public bool Is(string image) =>
         Id == image || RepoTags?.Contains(ImageReferenceParser.ToFamiliarName(image)) == true;
 }
-
-/// <summary>What the local Docker Engine records about an image.</summary>
-internal sealed record LocalImageMetadata(DateTimeOffset? LastTagTime);
 
 /// <summary>The layers of an image in the local Docker Engine.</summary>
 internal sealed record LocalImageLayers(IReadOnlyList<string>? Layers);

@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Model.Images;
 using Gantry.Model.Services;
 
 namespace Gantry.Manager.Dispatch;
@@ -20,8 +21,15 @@ internal sealed record RetainedImages(IReadOnlyList<string> All, IReadOnlyList<s
         {
             foreach (var revision in state.GetRevisions(service.Id))
             {
-                var images = revision.Container.GetImages().Append(revision.ImageIdentity).OfType<string>();
-                uses.UnionWith(images.Select(image => new ImageUse(image, IsRecent(service, revision))));
+                string?[] images =
+                [
+                    .. revision.Container.GetImages(),
+                    revision.ImageIdentity,
+                    FindTag(service, revision),
+                ];
+                uses.UnionWith(
+                    images.OfType<string>().Select(image => new ImageUse(image, IsRecent(service, revision)))
+                );
             }
         }
 
@@ -35,6 +43,14 @@ internal sealed record RetainedImages(IReadOnlyList<string> All, IReadOnlyList<s
         var spare = all.FindAll(image => !distinct.Contains(new ImageUse(image, IsRecent: true)));
         return new RetainedImages(all.ReuseIfEqual(All), spare.ReuseIfEqual(Spare));
     }
+
+    // With these, a node knows which of its tags a stack still needs.
+    private static string? FindTag(Service service, ServiceRevision revision) =>
+        revision.ImageIdentity is { } image
+        && (ImageReferenceParser.IsId(image) || ClusterRegistry.Contains(image))
+        && ImageReferenceParser.GetIdOrDigest(image) is { } id
+            ? KeptImageName.Format(new ImageOwner(service.Stack, service.Name), id)
+            : null;
 
     private static bool IsRecent(Service service, ServiceRevision revision) =>
         service.Revision - revision.Number is 0 or 1 || revision.Number == service.Rollout?.FromRevision;

@@ -1,7 +1,6 @@
 using Gantry.Model.Images;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
-using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Docker;
@@ -10,9 +9,7 @@ namespace Gantry.Worker.Docker;
 /// <param name="Gone">Images in the worker's memory that are no longer on the engine.</param>
 /// <param name="Used">Images that a container or a kept revision needs.</param>
 /// <param name="ToRemove">The images to remove, least recently used first.</param>
-/// <param name="ToUntag">
-/// Our tags that images which stay do not need: unused ones with a name from somebody else, and those that stacks have shared.
-/// </param>
+/// <param name="ToUntag">Our tags that no revision needs, on images that stay under another name.</param>
 internal sealed record ImageGarbageCollectionPlan(
     IReadOnlyList<string> Gone,
     IReadOnlyList<string> Used,
@@ -52,10 +49,7 @@ internal sealed record ImageGarbageCollectionPlan(
             [.. pulled.Where(p => !present.ContainsKey(p.Id)).Select(p => p.Id)],
             [.. used.Select(p => p.Id)],
             [.. unused[true].Select(p => present[p.Id])],
-            [
-                .. keptTags.Where(KeptImageName.Is),
-                .. ListTagsOfAbsentStacks(used.Select(p => present[p.Id]), containers),
-            ]
+            [.. keptTags.Where(KeptImageName.Is), .. used.SelectMany(p => ListSurplusTags(present[p.Id], retained))]
         );
     }
 
@@ -93,23 +87,17 @@ internal sealed record ImageGarbageCollectionPlan(
     /// <summary>Returns the names without the placeholders that lists show for missing names.</summary>
     public static IReadOnlyList<string> WithoutPlaceholders(IEnumerable<string> names) => [.. names.Except(NoNames)];
 
-    // Each preview would leave its tags on the images that it shares with a running stack. One tag for an ID keeps an image.
-    private static IEnumerable<string> ListTagsOfAbsentStacks(
-        IEnumerable<ImageSummary> images,
-        IReadOnlyList<ContainerSummary> containers
-    )
+    // Each preview would otherwise leave its tags on the images that it shares with another stack.
+    private static IEnumerable<string> ListSurplusTags(ImageSummary image, HashSet<string> retained)
     {
-        var stacks = containers
-            .Select(c => c.Labels.GetValueOrDefault(GantryObjectLabels.Stack))
-            .OfType<string>()
-            .Distinct()
-            .ToList();
-        return images
-            .SelectMany(image => image.RepoTags.Where(KeptImageName.Is).GroupBy(KeptImageName.FindId))
-            .Where(tags => tags.Any(IsOfPresentStack))
-            .SelectMany(tags => tags.Where(tag => !IsOfPresentStack(tag)));
+        var tags = image.RepoTags.Where(KeptImageName.Is).ToLookup(retained.Contains);
+        var ids = tags[true].Select(KeptImageName.FindId).ToList();
 
-        bool IsOfPresentStack(string tag) => stacks.Exists(stack => KeptImageName.IsOfStack(tag, stack));
+        // An engine finds an image by the ID of another store only through a tag.
+        return ids is []
+            ? []
+            : tags[false]
+                .Where(tag => KeptImageName.FindId(tag) is { } id && (ids.Contains(id) || !retained.Contains(id)));
     }
 
     // No later deploy asks for it again.

@@ -142,15 +142,15 @@ internal sealed partial class ImageGarbageCollector(
     /// <summary>Tags the images from no registry that a revision can return to, also if no task has run them here.</summary>
     private async Task KeepRetainedAsync(IReadOnlyList<string> keep, CancellationToken ct)
     {
-        var ids = keep.Where(ImageReferenceParser.IsId).ToHashSet();
-        foreach (var image in ids.Count == 0 ? [] : await catalog.ListAsync(ct))
+        var tags = keep.Where(KeptImageName.Is).ToLookup(KeptImageName.FindId);
+        foreach (var image in tags.Count == 0 ? [] : await catalog.ListAsync(ct))
         {
             var described = catalog.Describe(image);
-            var untagged = ((string[])[image.Id, described.Identity]).Except(
-                image.RepoTags.Select(KeptImageName.FindId)
-            );
-            if (described.Digests is [] && untagged.FirstOrDefault(id => ids.Contains(id!)) is { } id)
-                await catalog.KeepAsync(image, id, owner: null, ct);
+            foreach (var id in described.Digests is [] ? new[] { image.Id, described.Identity }.Distinct() : [])
+            {
+                if (tags[id].FirstOrDefault() is { } tag && !tags[id].Intersect(image.RepoTags).Any())
+                    await catalog.KeepAsync(image, tag, ct);
+            }
         }
     }
 

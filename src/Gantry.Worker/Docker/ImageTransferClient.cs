@@ -201,7 +201,7 @@ internal sealed class ImageTransferClient(
         image = await engine.Images.InspectAsync(image.Id, ct);
         catalog.RecordArrival(image, origin, before);
         if (id is not null)
-            await catalog.KeepAsync(image, id, owner, ct);
+            await catalog.KeepAsync(image, KeptImageName.Format(owner, id), ct);
     }
 
     // One task may need an image by its name and another by its ID: the second waits, and then the image is here.

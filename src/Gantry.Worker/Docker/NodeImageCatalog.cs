@@ -67,10 +67,9 @@ internal sealed class NodeImageCatalog(IEngine engine, PulledImages pulled, Time
     }
 
     /// <summary>Gives an image a tag that no later build takes from it. The image collector removes it again.</summary>
-    /// <param name="id">The ID or digest by which the cluster knows the image. It must have been verified.</param>
-    public async Task KeepAsync(ImageDetails image, string id, ImageOwner? owner, CancellationToken ct)
+    /// <param name="name">A <see cref="KeptImageName"/>, whose ID must have been verified.</param>
+    public async Task KeepAsync(ImageDetails image, string name, CancellationToken ct)
     {
-        var name = KeptImageName.Format(owner, id);
         if (image.RepoTags.Contains(name))
             return;
 

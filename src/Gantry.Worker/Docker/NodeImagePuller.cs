@@ -87,7 +87,11 @@ internal sealed partial class NodeImagePuller(
     private async Task KeepIfLocalAsync(ImageDetails present, string image, ImageOwner owner, CancellationToken ct)
     {
         if (Catalog.Describe(present) is { Digests: [] } local)
-            await Catalog.KeepAsync(present, ImageReferenceParser.GetIdOrDigest(image) ?? local.Identity, owner, ct);
+            await Catalog.KeepAsync(
+                present,
+                KeptImageName.Format(owner, ImageReferenceParser.GetIdOrDigest(image) ?? local.Identity),
+                ct
+            );
     }
 
     // Only the manager knows what such a tag stands for. Asking costs little if the image is here.

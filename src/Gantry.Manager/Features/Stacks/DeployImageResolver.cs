@@ -79,7 +79,7 @@ internal sealed class DeployImageResolver(Snapshot state, StackSpec stack, Deplo
     public IEnumerable<string> ListWithheldImages(AccessLevel access) =>
         from found in access < AccessLevel.Operate ? ListOnNodes() : []
         let running = FindRunning(found.Spec)!
-        where IsBuiltOnNode(running.ImageIdentity!) && (running.ImageContent ?? running.ImageIdentity) != found.Image
+        where IsBuiltOnNode(running.ImageIdentity!) && !UploadedImageSelector.Runs(running, found.Image)
         select $"Image {found.Spec.Container.Image} was built again on a node, and is not deployed. That needs the role operator.";
 
     private IEnumerable<(ServiceSpec Spec, string Image)> ListOnNodes()

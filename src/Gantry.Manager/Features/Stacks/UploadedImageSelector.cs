@@ -83,6 +83,6 @@ internal static class UploadedImageSelector
             : id;
 
     // The revision may know the image by the ID of an engine. Another ID for the same content must replace no container.
-    private static bool Runs(ServiceRevision? revision, string id) =>
+    public static bool Runs(ServiceRevision? revision, string id) =>
         revision is not null && (revision.ImageIdentity == id || revision.ImageContent == id);
 }

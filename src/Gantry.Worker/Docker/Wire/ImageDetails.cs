@@ -39,7 +39,7 @@ internal sealed record ImageDetails
 
     public ContainerConfig? Config { get; init; }
 
-    public ImageMetadata? Metadata { get; init; }
+    public EngineImageMetadata? Metadata { get; init; }
 
     public ImageLayers? RootFS { get; init; }
 
@@ -66,12 +66,6 @@ internal sealed record ImageDetails
 /// <summary>The layers of an image's root file system.</summary>
 /// <param name="Layers">Digests of the uncompressed layers, base first. Null for an image without files.</param>
 internal sealed record ImageLayers(IReadOnlyList<string>? Layers);
-
-/// <summary>The engine's local data about an image, which is not part of the image.</summary>
-/// <param name="LastTagTime">
-/// When the image was last tagged here. Engines with graph drivers do not update it on a pull: it is year 1 then.
-/// </param>
-internal sealed record ImageMetadata(DateTimeOffset? LastTagTime);
 
 /// <summary>An image in its registry.</summary>
 internal sealed record DistributionInspectResponse

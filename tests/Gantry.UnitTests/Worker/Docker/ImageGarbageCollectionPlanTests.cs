@@ -1,6 +1,5 @@
 using Gantry.Model.Services;
 using Gantry.Worker.Docker;
-using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.UnitTests.Worker.Docker;
@@ -126,23 +125,14 @@ public sealed class ImageGarbageCollectionPlanTests
     }
 
     [Theory]
-    [InlineData("shop", "gantry.local/preview/web:a")]
-    [InlineData("other", "")]
-    public void A_stack_without_containers_loses_a_tag_only_if_another_keeps_the_same_ID(
-        string running,
-        string untagged
-    )
+    [InlineData("sha256:a gantry.local/shop/web:a", "gantry.local/preview/web:a gantry.local/preview/web:b")]
+    [InlineData("sha256:a gantry.local/shop/web:a sha256:b", "gantry.local/preview/web:a")]
+    [InlineData("sha256:a", "")]
+    public void A_shared_image_loses_the_tags_that_no_revision_needs(string keep, string untagged)
     {
         string[] tags = ["gantry.local/shop/web:a", "gantry.local/preview/web:a", "gantry.local/preview/web:b"];
-        var container = new ContainerSummary
-        {
-            Id = "c1",
-            State = "running",
-            ImageId = Image.Id,
-            Labels = new Dictionary<string, string> { [GantryObjectLabels.Stack] = running },
-        };
 
-        var plan = Plan([Pulled with { References = tags }], [Image with { RepoTags = tags }], [container]);
+        var plan = Plan([Pulled with { References = tags }], [Image with { RepoTags = tags }], keep: keep.Split(' '));
 
         Assert.Equal(untagged, string.Join(' ', plan.ToUntag));
     }

@@ -74,7 +74,7 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
         var id = (await _worker.Engine.Images.InspectAsync("app:1", Ct)).ComputeContentId();
         if (hasRun)
             await RunAndRemoveAsync("app:1");
-        _imageCollector.SetRetainedImages([id]);
+        _imageCollector.SetRetainedImages([id, KeptImageName.Format(new("shop", "web"), id)]);
 
         _worker.Time.Advance(TimeSpan.FromDays(3));
         await _imageCollector.CollectAsync(Ct);
