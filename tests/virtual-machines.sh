@@ -80,7 +80,7 @@ secrets:
   password: {external: true}
 volumes:
   nfs: {driver_opts: {type: nfs, o: "addr=10.98.0.1,nfsvers=4", device: ":/srv/nfs"}}
-  cifs: {driver_opts: {type: cifs, o: "addr=10.98.0.1,guest,vers=3.0", device: //10.98.0.1/share}}
+  cifs: {driver_opts: {type: cifs, o: "addr=10.98.0.1,username=guest,vers=3.0", device: //10.98.0.1/share}}
 FILE
   on 1 'gantry secret set password --generate 32; gantry deploy -f compose.yaml shop --yes'
   for number in 1 2; do eventually $number 'test "$(docker exec $(docker ps -q) sh -c "ls /nfs; ls /cifs" | xargs)" = "vm1 vm2 vm1 vm2"'; done
