@@ -1,6 +1,5 @@
 using Gantry.Model.Api;
 using Gantry.Model.Images;
-using Gantry.Model.Services;
 using Gantry.Worker.Docker.Wire;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
