@@ -15,7 +15,11 @@ public static class ComposeReader
         var problems = collector.ToSortedList([.. bundle.ComposeFiles.Select(f => f.Path)]);
         return stack is null || collector.HasErrors
             ? new ComposeReadResult.ValidationFailure(problems)
-            : new ComposeReadResult.ValidStack(stack, problems);
+            : new ComposeReadResult.ValidStack(stack, problems)
+            {
+                BlankVariables = collector.BlankVariables,
+                EnvFiles = collector.EnvFiles,
+            };
     }
 
     /// <summary>Reads only the names, which works also if a variable is missing or a key is wrong.</summary>

@@ -96,6 +96,7 @@ namespace Gantry.Wire;
 [JsonSerializable(typeof(VolumeBackup))]
 [JsonSerializable(typeof(FileComparison))]
 [JsonSerializable(typeof(IReadOnlyList<BackendTraffic>))]
+[JsonSerializable(typeof(IReadOnlyList<HeldPort>))]
 [JsonSerializable(typeof(IReadOnlyList<VolumeDiskUsage>))]
 [JsonSerializable(typeof(NodeNetworkStatus))]
 [JsonSerializable(typeof(StoredIngressCertificate))]

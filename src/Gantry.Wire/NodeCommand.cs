@@ -28,6 +28,7 @@ namespace Gantry.Wire;
 [JsonDerivedType(typeof(ReceiveFiles), "receiveFiles")]
 [JsonDerivedType(typeof(ReadTaskUsage), "readTaskUsage")]
 [JsonDerivedType(typeof(ReadNetworkStatus), "readNetworkStatus")]
+[JsonDerivedType(typeof(FindPortHolders), "findPortHolders")]
 [JsonDerivedType(typeof(ReadBackendTraffic), "readBackendTraffic")]
 [JsonDerivedType(typeof(CheckLogin), "checkLogin")]
 [JsonDerivedType(typeof(ResolveImage), "resolveImage")]
@@ -130,6 +131,13 @@ public abstract record NodeCommand
     }
 
     public sealed record ReadNetworkStatus : NodeCommand<NodeNetworkStatus>;
+
+    /// <summary>Returns those of the ports on which a program of the node listens.</summary>
+    public sealed record FindPortHolders(IReadOnlyList<PublishedPort> Ports) : NodeCommand<IReadOnlyList<HeldPort>>
+    {
+        // A deploy waits for every node.
+        public override TimeSpan GetTimeout() => TimeSpan.FromSeconds(3);
+    }
 
     /// <summary>Returns what the node's ingress has sent to these addresses; nothing if it has no ingress.</summary>
     public sealed record ReadBackendTraffic(IReadOnlyList<string> Addresses)

@@ -57,6 +57,14 @@ internal sealed class CommandContext(
             select new FileAnswer(pair.Kind, ProjectPath.Normalize(path)),
         ];
 
+    /// <summary>Refuses a danger that this machine has found, unless the user has accepted it.</summary>
+    /// <exception cref="CliException">It is not accepted.</exception>
+    public void ThrowIfNotAccepted(Danger danger)
+    {
+        if (!AcceptedDangers.Contains(danger.Name))
+            throw ApiProblemTranslator.ToException(Danger.ToProblem([danger]));
+    }
+
     /// <summary>Adds the dangers that the user accepts, and the answers about files.</summary>
     public ApiRequest<T> WithAnswers<T>(ApiRequest<T> change) => change.Accept(AcceptedDangers).Answer(FileAnswers);
 

@@ -6,6 +6,13 @@ namespace Gantry.Cli.Commands;
 /// <summary>Reads the file that an argument names.</summary>
 internal static class InputFile
 {
+    /// <inheritdoc cref="ReadAsync"/>
+    public static async Task<string> ReadTextAsync(CommandContext context, string? file, CancellationToken ct) =>
+        ComposeProjectFileReader.Decode(
+            await ReadAsync(context, file, ct),
+            file is null or "-" ? "The input" : $"The file {file}"
+        );
+
     /// <param name="file">Null or <c>-</c> for standard input.</param>
     /// <exception cref="CliException">The file cannot be read, or standard input is a terminal.</exception>
     public static async Task<byte[]> ReadAsync(CommandContext context, string? file, CancellationToken ct)

@@ -24,7 +24,7 @@ internal sealed class InterpolationStage
         _budget = budget ?? new ComposeExpansionLimits();
         _variables = variables;
         _problems = problems;
-        _template = new VariableInterpolator(FindVariable, WarnOfMissing);
+        _template = new VariableInterpolator(FindVariable, WarnOfMissing) { OnBlank = problems.AddBlankVariable };
     }
 
     /// <summary>Replaces variables only in references to other files, which could not be read otherwise.</summary>

@@ -12,6 +12,9 @@ internal sealed class VariableInterpolator(Func<string, string?> find, Action<st
     // Limits the size of one text. Without it, a megabyte of ${A} with a megabyte in A would fill the memory.
     private const int MaxLength = 2 * 1024 * 1024;
 
+    /// <summary>Called for each variable that has no default, and is empty or not set.</summary>
+    public Action<string>? OnBlank { get; init; }
+
     /// <summary>Characters that variables added to the last text, even if expanding it failed.</summary>
     public int Spent { get; private set; }
 
@@ -117,10 +120,17 @@ internal sealed class VariableInterpolator(Func<string, string?> find, Action<st
                 );
                 return null;
             default:
-                if (value is null)
-                    onMissing(reference.Name);
-                return value ?? "";
+                return UseWithoutDefault(reference.Name, value);
         }
+    }
+
+    private string UseWithoutDefault(string name, string? value)
+    {
+        if (value is null)
+            onMissing(name);
+        if (string.IsNullOrEmpty(value))
+            OnBlank?.Invoke(name);
+        return value ?? "";
     }
 }
 

@@ -55,6 +55,7 @@ internal static class CronJobLabelMapper
             (zone, fields) = (named, rest);
         service.Cron = new CronPolicy(CronPolicyMapper.ReadSchedule(AsValue(service, "schedule", Translate(fields))))
         {
+            IsManual = service.Scope.Bundle.IsForPreview(),
             TimeZone = zone is { Length: > 0 } ? CronPolicyMapper.ReadZone(AsValue(service, "schedule", zone)) : null,
             Overlap = IsTrue(service, "skip-running") ? CronOverlapPolicy.Forbid : CronOverlapPolicy.Replace,
             Missed = CronMissedRunPolicy.Skip,

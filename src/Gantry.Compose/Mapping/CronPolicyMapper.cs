@@ -2,6 +2,7 @@ using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;
+using Gantry.Model.Stacks;
 
 namespace Gantry.Compose.Mapping;
 
@@ -51,6 +52,9 @@ internal static class CronPolicyMapper
             );
         return builder.Value;
     }
+
+    public static bool IsInPreviewFile(YamlValue value) =>
+        value.Node is YamlNode.Mapping map && Path.GetFileName(map["schedule"]?.Position.File) == StackPreview.FileName;
 
     public static string ReadSchedule(YamlValue value)
     {

@@ -108,10 +108,18 @@ internal static class EnvironmentVariableMapper
         EnvFileDeclaration declaration
     )
     {
-        var stored = PathNormalizer.Clean(path) == ".env" ? service.Scope.Bundle.StoredVariables : null;
-        declaration.IsRequired &= stored is null;
+        var stored = service.Scope.Bundle.StoredVariables ?? ReadOnlyDictionary<string, string>.Empty;
+        var isReplaced = PathNormalizer.Clean(path) == ".env" && service.Scope.Bundle.StoredVariables is not null;
+        declaration.IsRequired &= !isReplaced;
         ReadFile(service, item, path, declaration);
-        foreach (var (name, value) in stored ?? ReadOnlyDictionary<string, string>.Empty)
+
+        // Any env file of the repository may have the values of production, which those of a preview must replace.
+        var isPreview = service.Scope.Bundle.IsForPreview();
+        foreach (
+            var (name, value) in stored.Where(variable =>
+                isReplaced || (isPreview && service.FileEnvironment.ContainsKey(variable.Key))
+            )
+        )
         {
             service.FileEnvironment[name] = value;
             service.FileSecrets.Remove(name);
@@ -156,6 +164,7 @@ internal static class EnvironmentVariableMapper
             : DotenvParser.Parse(file.Path, file.Content, FindVariable, service.FileEnvironment);
         item.Log.AddErrors(parsed.Problems);
         ReportCutValues(service, parsed);
+        RecordIfUsed(service, path, parsed);
         foreach (var (name, text) in parsed.Values)
         {
             service.FileEnvironment[name] = text;
@@ -164,6 +173,12 @@ internal static class EnvironmentVariableMapper
 
         string? FindVariable(string name) =>
             service.Scope.Bundle.Variables.GetValueOrDefault(name) ?? FindDeclaredValue(service, name);
+    }
+
+    private static void RecordIfUsed(ServiceDeclaration service, string path, DotenvParseResult parsed)
+    {
+        if (parsed.Values.Keys.Except(service.Scope.Bundle.StoredVariables?.Keys ?? []).Any())
+            service.Scope.Log.AddEnvFile(PathNormalizer.Clean(path));
     }
 
     private static void AddSecrets(ServiceDeclaration service, BundleFile file)

@@ -45,7 +45,11 @@ internal static class GantryExtensionMapper
             ["anti_affinity"] = static (s, v) => AffinityMapper.Read(s, v, isApart: true),
             ["autoscale"] = static (s, v) => s.Autoscale = AutoscalePolicyMapper.Read(v),
             ["backup"] = static (s, v) => s.Backup = VolumeBackupPolicyMapper.Read(v),
-            ["cron"] = static (s, v) => s.Cron = CronPolicyMapper.Read(v),
+            ["cron"] = static (s, v) =>
+                s.Cron = CronPolicyMapper.Read(v) with
+                {
+                    IsManual = s.Scope.Bundle.IsForPreview() && !CronPolicyMapper.IsInPreviewFile(v),
+                },
             ["disk"] = static (s, v) => s.DiskBytes = v.ReadByteSize() ?? 0,
             ["image_update"] = static (s, v) => s.ImageUpdate = ImageUpdatePolicyMapper.Read(v),
             ["ingress"] = IngressRouteMapper.Read,

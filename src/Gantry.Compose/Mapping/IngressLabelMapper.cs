@@ -39,7 +39,12 @@ internal sealed class IngressLabelMapper(ServiceDeclaration service, IReadOnlyDi
         var hosts = ReadList("ingress.host").Select(IngressHostNameNormalizer.Normalize).ToList();
         var paths = ReadList("ingress.path").ToList();
         var policy = LoadBalancingPolicy.RoundRobin;
-        var tls = labels.GetValueOrDefault("ingress.tls");
+        var tls = labels.GetValueOrDefault("ingress.tls") switch
+        {
+            "true" => IngressTlsKeywords.Auto,
+            "false" => IngressTlsKeywords.Off,
+            var other => other,
+        };
         if (hosts.Find(h => !IngressHostNameNormalizer.IsValid(h)) is { } invalidHost)
             ReportInvalidLabel("ingress.host", invalidHost);
         else if (paths.Find(p => !IngressRouteMapper.IsPath(p)) is { } invalidPath)
@@ -50,16 +55,15 @@ internal sealed class IngressLabelMapper(ServiceDeclaration service, IReadOnlyDi
         )
             ReportInvalidLabel("ingress.lb", policyName);
         else if (ReadPort("ingress.port") is { } port)
-            yield return new IngressRoute(port)
-            {
-                Hosts = hosts,
-                Paths = paths,
-                Policy = policy,
-                Tls =
-                    tls is "true" ? IngressTlsKeywords.Auto
-                    : tls is "false" or IngressTlsKeywords.Off ? null
-                    : tls,
-            };
+            yield return IngressRouteMapper.WithTls(
+                new IngressRoute(port)
+                {
+                    Hosts = hosts,
+                    Paths = paths,
+                    Policy = policy,
+                },
+                tls
+            );
 
         foreach (
             var unknownLabel in labels.Keys.Where(k =>

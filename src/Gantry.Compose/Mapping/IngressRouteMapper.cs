@@ -117,11 +117,7 @@ internal static class IngressRouteMapper
             ["retry"] = static (d, v) => d.Value = d.Value with { NeverRepeats = v.ReadBool() is false },
             ["sticky"] = static (d, v) => d.Value = d.Value with { IsSticky = v.ReadBool() ?? false },
             ["strip_prefix"] = static (d, v) => d.Value = d.Value with { StripsPrefix = v.ReadBool() ?? false },
-            ["tls"] = static (d, v) =>
-                d.Value = d.Value with
-                {
-                    Tls = v.ReadNonEmptyString() is { } tls && tls != IngressTlsKeywords.Off ? tls : null,
-                },
+            ["tls"] = static (d, v) => d.Value = WithTls(d.Value, v.ReadNonEmptyString()),
             ["timeouts"] = static (d, v) => TimeoutsTable.Read(v, d),
         }
     );
@@ -182,6 +178,10 @@ internal static class IngressRouteMapper
             );
         return [.. routes.Select(r => CompleteRoute(r.Route, service, ports.FirstOrDefault()))];
     }
+
+    /// <param name="tls">As the file has it; null if it has none.</param>
+    public static IngressRoute WithTls(IngressRoute route, string? tls) =>
+        tls == IngressTlsKeywords.Off ? route with { IsTlsOff = true } : route with { Tls = tls };
 
     private static IngressRoute CompleteRoute(IngressRoute route, ServiceDeclaration service, int port) =>
         route with

@@ -135,6 +135,8 @@ internal sealed class ServiceSpecBuilder(
                 environment[name] = inherited;
             else
                 environment.Remove(name);
+            if (value is null && environment.GetValueOrDefault(name) is null or "")
+                declaration.Scope.Log.AddBlankVariable(name);
         }
 
         foreach (var (name, text) in environment.ToList())

@@ -1,5 +1,4 @@
 using System.Collections.ObjectModel;
-using System.Text;
 using Gantry.Compose.Interpolation;
 using Gantry.Compose.Merging;
 using Gantry.Model.Stacks;
@@ -159,8 +158,9 @@ public sealed class ComposeBundleGatherer(ProjectEnvironment environment)
     {
         if (path != DefaultComposeFileNames.StandardInput)
             return await ComposeProjectFileReader.ReadAsync("compose file", path, environment.GetFullPath(path), ct);
-        using var reader = new StreamReader(environment.In, Encoding.UTF8, leaveOpen: true);
-        return await reader.ReadToEndAsync(ct);
+        using var bytes = new MemoryStream();
+        await environment.In.CopyToAsync(bytes, ct);
+        return ComposeProjectFileReader.Decode(bytes.ToArray(), "The compose file on standard input");
     }
 
     private async Task ReadEnvFilesAsync(IReadOnlyList<string> specified, CancellationToken ct)

@@ -8,16 +8,45 @@ public static class ComposeProjectFileReader
     // No real file is this large, and an endless one would fill the memory. The server's limit for a request is lower.
     private const int MaxBytes = 16 * 1024 * 1024;
 
+    // A reader that does not expect the byte order mark changes to a lenient decoder when it finds one.
+    private static readonly UTF8Encoding StrictUtf8 = new(
+        encoderShouldEmitUTF8Identifier: true,
+        throwOnInvalidBytes: true
+    );
+
     /// <param name="kind">The kind of file for messages: compose file, env file.</param>
     /// <param name="displayText">The path as the user wrote it.</param>
     /// <exception cref="ProjectException">The file is missing or cannot be read.</exception>
-    public static async Task<string> ReadAsync(string kind, string displayText, string path, CancellationToken ct)
+    public static async Task<string> ReadAsync(string kind, string displayText, string path, CancellationToken ct) =>
+        Decode(await ReadBytesAsync(kind, displayText, path, ct), $"The {kind} {displayText}");
+
+    /// <summary>Decodes UTF-8, or the encoding that a byte order mark names.</summary>
+    /// <param name="subject">The start of a sentence that names the text.</param>
+    /// <exception cref="ProjectException">The text is not valid.</exception>
+    public static string Decode(byte[] bytes, string subject)
     {
-        using var text = new StreamReader(
-            new MemoryStream(await ReadBytesAsync(kind, displayText, path, ct)),
-            Encoding.UTF8
-        );
-        return await text.ReadToEndAsync(ct);
+        try
+        {
+            // With one buffer, the position of an error is that in the file.
+            using var text = new StreamReader(
+                new MemoryStream(bytes),
+                StrictUtf8,
+                detectEncodingFromByteOrderMarks: true,
+                bytes.Length + 1
+            );
+            return text.ReadToEnd();
+        }
+        catch (DecoderFallbackException ex)
+        {
+            var start = bytes.AsSpan().StartsWith(StrictUtf8.Preamble) ? StrictUtf8.Preamble.Length : 0;
+            var line = bytes.AsSpan(start, Math.Max(ex.Index, 0)).Count((byte)'\n') + 1;
+            throw new ProjectException(
+                ProjectFailure.Invalid,
+                $"{subject} is not valid UTF-8 in line {line}.",
+                "Save it with the encoding UTF-8.",
+                ex
+            );
+        }
     }
 
     /// <inheritdoc cref="ReadAsync"/>

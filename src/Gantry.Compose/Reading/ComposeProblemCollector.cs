@@ -13,6 +13,12 @@ internal sealed class ComposeProblemCollector
 
     public bool HasErrors { get; private set; }
 
+    /// <inheritdoc cref="ComposeReadResult.ValidStack.EnvFiles"/>
+    public SortedSet<string> EnvFiles { get; } = new(StringComparer.Ordinal);
+
+    /// <inheritdoc cref="ComposeReadResult.ValidStack.BlankVariables"/>
+    public SortedSet<string> BlankVariables { get; } = new(StringComparer.Ordinal);
+
     /// <summary>The services whose problems do not count, because they are not deployed.</summary>
     public HashSet<string> IgnoredServices { get; } = new(StringComparer.Ordinal);
 
@@ -59,6 +65,18 @@ internal sealed class ComposeProblemCollector
 
     public void Warn(SourcePosition position, string code, string message, string? hint = null) =>
         Add(ProblemSeverity.Warning, position, code, message, hint);
+
+    public void AddEnvFile(string path)
+    {
+        if (!IsMuted)
+            EnvFiles.Add(path);
+    }
+
+    public void AddBlankVariable(string name)
+    {
+        if (!IsMuted)
+            BlankVariables.Add(name);
+    }
 
     public void AddNotice(SourcePosition position, string code, string message, string? hint = null) =>
         Add(ProblemSeverity.Notice, position, code, message, hint);

@@ -17,7 +17,9 @@ internal static class IngressRouteWriter
             .Add("hosts", route.Hosts.Count > 0, () => WriteTexts(route.Hosts))
             .Add("paths", route.Paths.Count > 0, () => WriteTexts(route.Paths))
             .Add("plain_http", route.AllowsHttp, () => "serve")
-            .Add("tls", route.Tls is not null, () => WriteText(route.Tls!));
+            .Add("tls", route is { IsTlsOff: true } or { Tls: not null, IsTlsDefault: false }, () =>
+                WriteText(route.Tls ?? IngressTlsKeywords.Off)
+            );
 
     private static JsonObject AddAccessRules(JsonObject tree, IngressRoute route, StackSpec stack) =>
         tree.Add("allow", route.Allow.Count > 0, () => WriteTexts(route.Allow))

@@ -1,6 +1,7 @@
 using System.Text;
 using Gantry.Http;
 using Gantry.Ingress.Routing;
+using Gantry.Model.Certificates;
 using Gantry.Model.Ingress;
 using Microsoft.AspNetCore.Http;
 
@@ -165,11 +166,7 @@ internal sealed class RequestHandler(
 
     private DirectResponse? FindRedirect(HttpRequest request, IngressRoute rule)
     {
-        if (
-            rule is { Tls: not null, AllowsHttp: false }
-            && !request.IsHttps
-            && _current.Config.HttpsPort is > 0 and var port
-        )
+        if (NeedsHttps(request, rule) && _current.Config.HttpsPort is > 0 and var port)
             return CreateRedirect(
                 StatusCodes.Status308PermanentRedirect,
                 $"https://{GetHostName(request)}{(port == StandardHttpsPort ? "" : $":{port}")}{RequestTarget.FromRequest(request.HttpContext)}"
@@ -180,6 +177,19 @@ internal sealed class RequestHandler(
                 to
             )
             : null;
+    }
+
+    private bool NeedsHttps(HttpRequest request, IngressRoute rule)
+    {
+        if (request.IsHttps || rule is { Tls: null } or { AllowsHttp: true })
+            return false;
+        if (!rule.IsTlsDefault)
+            return true;
+
+        // A proxy in front may end TLS, and would follow the redirect forever. A client that lies only hurts itself.
+        if (request.Headers["X-Forwarded-Proto"].ToString().StartsWith("https", StringComparison.OrdinalIgnoreCase))
+            return false;
+        return rule.NeedsPassword() || _current.CertifiedHosts.Contains(GetHostName(request));
     }
 
     private static string? FindRedirectTarget(HttpRequest request, IngressRoute rule)
@@ -218,6 +228,16 @@ internal sealed class RequestHandler(
     private sealed record ActiveConfiguration(IngressRouteTable Table, IngressConfig Config)
     {
         public TrustedProxies? Proxies { get; } = Config.TrustedProxies.Count == 0 ? null : new(Config.TrustedProxies);
+
+        /// <summary>The hosts with a certificate that is not of the cluster's own CA.</summary>
+        public HashSet<string> CertifiedHosts { get; } =
+            Config
+                .Certificates.SelectMany(certificate =>
+                    certificate.Hosts.Where(host =>
+                        certificate.Name != GeneratedIngressCertificateNames.GetInternalName(host)
+                    )
+                )
+                .ToHashSet(StringComparer.OrdinalIgnoreCase);
 
         public TaskCompletionSource Replaced { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

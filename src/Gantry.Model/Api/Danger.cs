@@ -14,8 +14,17 @@ public sealed record Danger(string Kind, string Subject, string Name, string Mes
     public const string AbandonedData = "abandoned-data";
     public const string LostVariables = "lost-variables";
     public const string NoBackup = "no-backup";
+    public const string EnvFile = "env-file";
+
+    // Only the command line sees the folder of a project, so it finds these.
+    public const string RenamedFolder = "renamed-folder";
+    public const string OverrideFile = "override-file";
 
     public const string AcceptParameter = "accept";
+
+    /// <summary>Creates one whose name does not depend on data.</summary>
+    public static Danger Create(string kind, string subject, string message) =>
+        new(kind, subject, FormatName(kind, subject, data: ""), message);
 
     /// <summary>Returns the <see cref="Name"/> of a danger.</summary>
     /// <param name="data">Identifies the data that it is about; empty if that is unknown.</param>

@@ -19,6 +19,7 @@ public static class ConditionReason
     public const string NoLeader = nameof(NoLeader);
     public const string NodeIsolated = nameof(NodeIsolated);
     public const string NodeUnreachable = nameof(NodeUnreachable);
+    public const string NotDeclared = nameof(NotDeclared);
     public const string NotRenewed = nameof(NotRenewed);
     public const string Overdue = nameof(Overdue);
     public const string PassphraseNeeded = nameof(PassphraseNeeded);

@@ -30,6 +30,8 @@ public static class ConditionType
     public const string NodeDown = "node_down";
     public const string NodeFlapping = "node_flapping";
     public const string OptionsDiffer = "options_differ";
+    public const string PortOpen = "port_open";
+    public const string PreviewsUnprotected = "previews_unprotected";
     public const string QuorumLost = "quorum_lost";
     public const string ReconcileFailed = "reconcile_failed";
     public const string ReleaseFailed = "release_failed";
@@ -37,6 +39,7 @@ public static class ConditionType
     public const string RequestsFailing = "requests_failing";
     public const string ResourceDrifted = "resource_drifted";
     public const string RestorePending = "restore_pending";
+    public const string RouteUnencrypted = "route_unencrypted";
     public const string SecretsLocked = "secrets_locked";
     public const string ServiceDegraded = "service_degraded";
     public const string SourcePaused = "source_paused";

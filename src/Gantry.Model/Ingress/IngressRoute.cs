@@ -35,6 +35,14 @@ public sealed record IngressRoute(int Port)
     /// <summary><see cref="IngressTlsKeywords"/>, or the name of a certificate. Null: plain HTTP only.</summary>
     public string? Tls { get; init; }
 
+    /// <summary>Whether the file says <c>tls: off</c>, instead of leaving the choice to Gantry.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsTlsOff { get; init; }
+
+    /// <summary>Whether Gantry has chosen <see cref="Tls"/>. The redirect to HTTPS then waits for the certificate.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsTlsDefault { get; init; }
+
     /// <summary>With TLS: plain HTTP is answered too, instead of redirected.</summary>
     public bool AllowsHttp { get; init; }
 
@@ -176,6 +184,9 @@ public sealed record IngressRoute(int Port)
 
     /// <returns>The first host that is no wildcard; null if there is none.</returns>
     public string? FindExactHost() => Hosts.FirstOrDefault(host => !IngressHostNameNormalizer.IsWildcard(host));
+
+    /// <summary>Whether a public CA can verify each of its hosts over HTTP.</summary>
+    public bool HasOnlyPublicHosts() => Hosts.Count > 0 && Hosts.All(IngressHostNameNormalizer.IsPublic);
 
     /// <summary>Returns each host with each path, as from <see cref="ToPrefix"/>. The host is null for every host.</summary>
     public IEnumerable<(string? Host, string Prefix)> ListAddresses() =>

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.Services;
 
 /// <summary>When a job runs by itself.</summary>
@@ -14,4 +16,8 @@ public sealed record CronPolicy(string Schedule, string? TimeZone = null)
 
     /// <summary>Finished runs to keep; null for the default.</summary>
     public int? History { get; init; }
+
+    /// <summary>The schedule starts no runs, because a preview has it from the files of production.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsManual { get; init; }
 }

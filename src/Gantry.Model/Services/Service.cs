@@ -84,6 +84,9 @@ public sealed record Service(
     /// <summary>Its schedule starts no runs until it is resumed. A deploy does not change this.</summary>
     public bool IsCronSuspended { get; init; }
 
+    /// <summary>Whether its schedule starts no runs.</summary>
+    public bool IgnoresSchedule() => IsCronSuspended || FileSpec.Cron is { IsManual: true };
+
     /// <summary>Requests from outside wait until it is resumed. A deploy does not change this.</summary>
     public bool IsIngressPaused { get; init; }
 

@@ -66,6 +66,12 @@ public sealed record GitSource(string Stack, GitSettings Settings, byte[] Sealed
     /// <summary>The commit of each branch that needs no new preview. Null while it has no <see cref="GitSettings.Previews"/>.</summary>
     public IReadOnlyDictionary<string, string>? SeenBranches { get; init; }
 
+    /// <summary>
+    /// The names of the dangers by which an operator has given env files to the previews. Null without previews, and if they
+    /// get every file, because they were turned on without this check.
+    /// </summary>
+    public IReadOnlyList<string>? AcceptedEnvFiles { get; init; }
+
     /// <summary>Why branches have no preview; null if all have one that should.</summary>
     public string? PreviewProblem { get; init; }
 

@@ -77,4 +77,7 @@ public sealed record Bundle(
     /// <summary>Null for all services of the active profiles.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ServiceSelection? Selection { get; init; }
+
+    /// <summary>Whether the server reads it for a preview.</summary>
+    public bool IsForPreview() => StoredVariables?.ContainsKey(StackPreview.HostVariable) is true;
 }

@@ -12,6 +12,12 @@ public sealed record StackPreview(string Parent, string Branch, string Label, st
     public const string LabelVariable = "GANTRY_PREVIEW";
     public const string HostVariable = "GANTRY_PREVIEW_HOST";
 
+    /// <summary>The shared variable with the password of the routes. Without a value, they have none.</summary>
+    public const string PasswordVariable = "GANTRY_PREVIEW_PASSWORD";
+
+    /// <summary>The name that goes with that password.</summary>
+    public const string UserName = "preview";
+
     /// <summary>Returns the name of the <see cref="StackEnvironment"/> that the previews of a stack share. No stack can have it.</summary>
     public static string GetEnvironmentName(string parent) => $"{parent}/previews";
 

@@ -5,6 +5,7 @@ using Gantry.Wire;
 using Gantry.Worker.Commands;
 using Gantry.Worker.Docker.Imports;
 using Gantry.Worker.Ingress;
+using Gantry.Worker.Networking;
 using Gantry.Worker.Provisioning;
 using Gantry.Worker.Session;
 using Gantry.Worker.Tasks;
@@ -49,6 +50,9 @@ internal static class NodeCommandServices
         provider.GetRequiredService<VolumeCommands>().AddTo(table);
         provider.GetRequiredService<ProvisioningCommands>().AddTo(table);
         provider.GetRequiredService<ImportCommands>().AddTo(table);
+        table.Add<NodeCommand.FindPortHolders, IReadOnlyList<HeldPort>>(
+            (find, call) => HeldPortFinder.FindAsync(options.Platform.Network, find.Ports, call.Aborted)
+        );
         var ingress = provider.GetRequiredService<IngressProcessSupervisor>();
         options.Platform.Process.CreateUpgrader(ingress.IsCurrentAsync).AddTo(table);
         table.ThrowIfIncomplete();

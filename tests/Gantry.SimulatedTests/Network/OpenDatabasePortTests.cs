@@ -1,22 +1,80 @@
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
 using Gantry.SimulatedTests.Simulation;
 
 namespace Gantry.SimulatedTests.Network;
 
-/// <summary>The warning for a database that everyone can reach.</summary>
+/// <summary>Which published ports everyone can reach.</summary>
 public sealed class OpenDatabasePortTests
 {
-    [Fact]
-    public async Task A_plan_warns_of_a_database_port_unless_it_is_bound_to_one_address()
+    private const string Advice = "0.0.0.0:";
+
+    [Theory]
+    [InlineData("15432:5432", "127.0.0.1:15432->5432/tcp", true)]
+    [InlineData("5672:5672", "127.0.0.1:5672->5672/tcp", true)]
+    [InlineData("0.0.0.0:5432:5432", "0.0.0.0:5432->5432/tcp", false)]
+    [InlineData("8080:80", "8080->80/tcp", false)]
+    public async Task A_new_port_of_a_database_listens_on_loopback_unless_it_has_an_address(
+        string port,
+        string shown,
+        bool isTold
+    )
     {
         await using var cluster = await TestCluster.StartAsync();
-        cluster.WriteFile(
-            "compose.yaml",
-            "services: {db: {image: x, ports: ['15432:5432', '127.0.0.1:6379:6379', '8080:80']}}"
+
+        var first = await cluster.DeployAsync("shop", Compose(port));
+        var again = await cluster.DeployAsync("shop", Compose(port));
+
+        Assert.Equal([shown], await ListPortsAsync(cluster));
+        Assert.Equal(isTold, first.Error.Contains(Advice, StringComparison.Ordinal));
+        Assert.DoesNotContain(Advice, again.Error, StringComparison.Ordinal);
+        Assert.Contains("already up to date", again.Out, StringComparison.Ordinal);
+        Assert.Empty(await cluster.ListConditionsAsync());
+    }
+
+    [Fact]
+    public async Task A_port_that_is_open_stays_open_with_a_condition_until_the_file_decides()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose("0.0.0.0:5432:5432"));
+
+        await cluster.DeployAsync("shop", Compose("5432:5432"));
+        Assert.Equal(["5432->5432/tcp"], await ListPortsAsync(cluster));
+        Assert.Equal(["port_open shop NotDeclared"], await cluster.ListConditionsAsync());
+
+        await cluster.DeployAsync("shop", Compose("127.0.0.1:5432:5432"));
+        await cluster.DeployAsync("shop", Compose("5432:5432"));
+        Assert.Equal(["127.0.0.1:5432->5432/tcp"], await ListPortsAsync(cluster));
+        Assert.Empty(await cluster.ListConditionsAsync());
+    }
+
+    [Theory]
+    [InlineData("22:22", "00000000", false)]
+    [InlineData("22:22", "0100007F", false)]
+    [InlineData("127.0.0.2:22:22", "0100007F", true)]
+    [InlineData("22:22/udp", "00000000", true)]
+    [InlineData("2222:22", "00000000", true)]
+    public async Task A_port_on_which_a_program_of_any_node_listens_is_refused(
+        string port,
+        string listener,
+        bool isDeployed
+    )
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        var folder = Directory.CreateDirectory(cluster.Nodes[1].GetPath("/proc/net")).FullName;
+        await File.WriteAllTextAsync(
+            Path.Combine(folder, "tcp"),
+            $"header\n0: {listener}:0016 00000000:0000 0A 0:0 0:0 0 0 0 812\n",
+            TestContext.Current.CancellationToken
         );
 
-        var plan = await cluster.RunAsync("plan shop");
+        await cluster.DeployAsync("shop", Compose(port), exitCode: isDeployed ? ExitCode.Ok : ExitCode.Error);
 
-        Assert.Contains("gantry port-forward shop_db 5432", plan.Out + plan.Error, StringComparison.Ordinal);
-        Assert.DoesNotContain("Redis", plan.Out + plan.Error, StringComparison.Ordinal);
+        Assert.Equal(isDeployed, cluster.RunningContainers().Count == 1);
     }
+
+    private static string Compose(string port) => $"services: {{db: {{image: 'sim:runs', ports: ['{port}']}}}}";
+
+    private static async Task<IReadOnlyList<string>> ListPortsAsync(TestCluster cluster) =>
+        Assert.Single(await cluster.ListAsync<ServiceItem>("service ls")).Ports;
 }

@@ -19,17 +19,7 @@ public sealed class ProjectTargetTests
         string mode
     )
     {
-        await using var cluster = await TestCluster.StartAsync();
-        cluster.Client["PATH"] = Environment.GetEnvironmentVariable("PATH")!;
-        cluster.WriteFile("compose.yaml", Shop);
-        cluster.WriteFile("compose.override.yaml", "services: {web: {environment: {MODE: development}}}");
-        await HostTool.RunAsync(
-            TestContext.Current.CancellationToken,
-            "sh",
-            "-ec",
-            "cd \"$0\"; git init -q; git add compose.yaml",
-            cluster.Client.WorkingDirectory
-        );
+        await using var cluster = await StartWithOverrideAsync();
 
         cluster.Client.IsTerminal = true;
         cluster.Client.Input = $"{answer}\n";
@@ -39,6 +29,20 @@ public sealed class ProjectTargetTests
 
         Assert.Equal(mode, ReadMode(cluster));
         Assert.Contains("already up to date", again.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_script_must_accept_such_an_override_file_once()
+    {
+        await using var cluster = await StartWithOverrideAsync();
+
+        await cluster.RunAsync("plan");
+        await cluster.RunAsync("up --yes", ExitCode.Error);
+        Assert.Empty(cluster.RunningContainers());
+        await cluster.RunAsync("up --accept override-file:compose.override.yaml");
+        await cluster.RunAsync("up");
+
+        Assert.Equal("development", ReadMode(cluster));
     }
 
     [Fact]
@@ -82,6 +86,22 @@ public sealed class ProjectTargetTests
 
         Assert.Equal("paused", (await shop.PollAsync()).State);
         Assert.Empty(cluster.RunningContainers());
+    }
+
+    private static async Task<TestCluster> StartWithOverrideAsync()
+    {
+        var cluster = await TestCluster.StartAsync();
+        cluster.Client["PATH"] = Environment.GetEnvironmentVariable("PATH")!;
+        cluster.WriteFile("compose.yaml", Shop);
+        cluster.WriteFile("compose.override.yaml", "services: {web: {environment: {MODE: development}}}");
+        await HostTool.RunAsync(
+            TestContext.Current.CancellationToken,
+            "sh",
+            "-ec",
+            "cd \"$0\"; git init -q; git add compose.yaml",
+            cluster.Client.WorkingDirectory
+        );
+        return cluster;
     }
 
     private static string? ReadMode(TestCluster cluster) =>

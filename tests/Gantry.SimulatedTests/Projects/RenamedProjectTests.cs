@@ -28,14 +28,15 @@ public sealed class RenamedProjectTests
     }
 
     [Theory]
-    [InlineData("up", Shop, true)]
+    [InlineData("up --dry-run", Shop, true)]
+    [InlineData("up --accept renamed-folder:webshop", Shop, false)]
     [InlineData("plan", Shop, true)]
     [InlineData("plan webshop", Shop, false)]
     [InlineData("up -p webshop", Shop, false)]
     [InlineData("up", $"name: staging\n{Shop}", false)]
     [InlineData("up", "services: {db: {image: 'sim:runs', volumes: ['rows:/data']}}\nvolumes: {rows: {}}", false)]
     [InlineData("up", "services: {kv: {image: 'sim:runs', volumes: ['data:/data']}}\nvolumes: {data: {}}", false)]
-    public async Task A_script_is_warned_unless_it_names_the_stack_or_has_another_project(
+    public async Task A_plan_is_warned_unless_it_names_the_stack_or_has_another_project(
         string command,
         string compose,
         bool warns
@@ -47,6 +48,19 @@ public sealed class RenamedProjectTests
         var result = await cluster.RunAsync(command);
 
         Assert.Equal(warns, result.Error.Contains(Advice, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("up")]
+    [InlineData("up --yes")]
+    public async Task A_script_is_refused(string command)
+    {
+        await using var cluster = await StartRenamedAsync(isRemoved: true);
+
+        var refused = await cluster.RunAsync(command, ExitCode.Error);
+
+        Assert.Contains("--accept renamed-folder:webshop", refused.Error, StringComparison.Ordinal);
+        Assert.Empty(cluster.RunningContainers());
     }
 
     [Fact]

@@ -1,5 +1,7 @@
+using System.Text;
 using Gantry.Cli.Output;
 using Gantry.SimulatedTests.Simulation;
+using Gantry.Testing.Engine;
 
 namespace Gantry.SimulatedTests.Projects;
 
@@ -134,6 +136,73 @@ public sealed class StoredVariableTests
         cluster.Client["GANTRY_TOKEN"] = deployer;
         Assert.NotEqual(ExitCode.Ok, (await cluster.TryRunAsync("env set ROOT=true")).ExitCode);
         Assert.Equal("A\n", (await cluster.RunAsync("env ls -q")).Out);
+    }
+
+    [Fact]
+    public async Task A_viewer_sees_no_secret_in_a_log()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        cluster.AddImage("talks:1", _ => new SimulatedImage { Output = ["+ login --token s3cr3t-value"] });
+        cluster.WriteFile("token", "s3cr3t-value\n");
+        await cluster.DeployAsync(
+            "shop",
+            "{services: {web: {image: 'talks:1', secrets: [token]}}, secrets: {token: {file: token}}}"
+        );
+        Assert.Contains("s3cr3t-value", (await cluster.RunAsync("logs shop_web")).Out, StringComparison.Ordinal);
+
+        cluster.Client["GANTRY_TOKEN"] = (await cluster.RunAsync("token create v --role viewer")).Out.Trim();
+
+        Assert.Contains(
+            "--token [gantry:hidden]",
+            (await cluster.RunAsync("logs shop_web")).Out,
+            StringComparison.Ordinal
+        );
+    }
+
+    /// <param name="dotenv">The next content of a file that has had A and B.</param>
+    [Theory]
+    [InlineData("{A: '${A}', B: '${B}'}", "B=2\n", true)]
+    [InlineData("{A: '${A}', B: '${B}'}", "A=\nB=2\n", true)]
+    [InlineData("{A: , B: '${B}'}", "B=2\n", true)]
+    [InlineData("{A: '${A:-}', B: '${B}'}", "B=2\n", false)]
+    [InlineData("{C: '${C}', B: '${B}'}", "B=2\n", false)]
+    public async Task A_variable_that_had_a_value_becomes_blank_only_if_that_is_accepted(
+        string environment,
+        string dotenv,
+        bool isRefused
+    )
+    {
+        await using var cluster = await StartAsync(Shop, "A=1\nB=2\n");
+        cluster.WriteFile(
+            "compose.yaml",
+            $"{{name: shop, services: {{web: {{image: 'sim:runs', environment: {environment}}}}}}}"
+        );
+        cluster.WriteFile(".env", dotenv);
+
+        var result = await cluster.RunAsync("up --yes", isRefused ? ExitCode.Error : ExitCode.Ok);
+
+        Assert.Equal(isRefused ? "1 2" : " 2", Read(cluster));
+        if (isRefused)
+            await cluster.RunAsync($"up --accept {result.Error.Split("--accept ")[1].Split()[0]}");
+        Assert.Equal(" 2", Read(cluster));
+    }
+
+    [Theory]
+    [InlineData("compose.yaml", "validate")]
+    [InlineData(".env", "up")]
+    [InlineData("other.env", "env import other.env")]
+    public async Task Text_in_another_encoding_is_refused_with_its_line(string file, string command)
+    {
+        await using var cluster = await StartAsync(Shop, "A=1\n");
+        byte[] bytes = [.. Encoding.UTF8.Preamble, .. Encoding.Latin1.GetBytes("\n\n# grüße\n")];
+        await File.WriteAllBytesAsync(cluster.GetClientPath(file), bytes, TestContext.Current.CancellationToken);
+
+        var result = await cluster.RunAsync(
+            command == "validate" ? command : $"{command} -p shop",
+            ExitCode.Validation
+        );
+
+        Assert.Contains("not valid UTF-8 in line 3", result.Error, StringComparison.Ordinal);
     }
 
     private static async Task<TestCluster> StartAsync(string compose, string dotenv)

@@ -50,7 +50,7 @@ public sealed class PreviewTests
         );
         Assert.Equal((512 << 20, 900), (db.Details.HostConfig.Memory, db.Details.HostConfig.OomScoreAdj));
         Assert.Matches(
-            @"feature/A_b +running +http://feature-a-b-\w{6}\.pre\.test",
+            @"feature/A_b +running +https://feature-a-b-\w{6}\.pre\.test",
             (await cluster.RunAsync("status shop")).Out
         );
         Assert.DoesNotContain(preview, (await cluster.RunAsync("cluster status")).Out, StringComparison.Ordinal);
@@ -277,6 +277,132 @@ public sealed class PreviewTests
 
         await shop.WaitForAsync(slow, "building");
         Assert.Equal(["slow"], shop.ListVersions((await shop.WaitForAsync(slow, "current")).Stack));
+    }
+
+    [Fact]
+    public async Task An_env_file_needs_acceptance_and_loses_to_the_variables_of_the_previews()
+    {
+        await using var shop = await StartAsync();
+        await shop.Git.CommitAsync("env", [("app/production.env", "DB=production\nKEPT=1\n")]);
+        await shop.Cluster.RunAsync("env set -p shop --previews DB=scratch OTHER=1 --yes");
+
+        var commit = await shop.Git.CommitToBranchAsync(
+            "feature/x",
+            "services: {web: {image: 'sim:runs', env_file: app/production.env}}"
+        );
+
+        var refused = await shop.WaitForAsync(commit, "refused");
+        await shop.Cluster.RunAsync(refused.Problem!.Split(": gantry ")[^1]);
+
+        var web = shop.Cluster.RunningContainers($"{(await shop.WaitForAsync(commit, "current")).Stack}_web").Single();
+        Assert.Equal(
+            ("scratch", "1", null),
+            (web.GetVariable("DB"), web.GetVariable("KEPT"), web.GetVariable("OTHER"))
+        );
+    }
+
+    [Fact]
+    public async Task A_variable_that_only_production_stores_is_named_and_never_blank()
+    {
+        const string Admin = "services: {web: {image: 'sim:runs', environment: {PASSWORD: '${ADMIN_PASSWORD}'}}}";
+        await using var shop = await BuiltShop.StartAsync();
+        await shop.Cluster.RunAsync("env set -p shop ADMIN_PASSWORD=production --yes");
+        await shop.Git.CommitAsync("shop", [("compose.yaml", Admin)]);
+        await shop.Cluster.RunAsync(shop.Follow);
+
+        Assert.Contains(
+            "ADMIN_PASSWORD would be blank",
+            (await shop.Cluster.RunAsync(TurnOn)).Error,
+            StringComparison.Ordinal
+        );
+        var commit = await shop.Git.CommitToBranchAsync("feature/x", $"{Admin}\n");
+        await shop.WaitForAsync(commit, "refused");
+        await shop.Cluster.RunAsync("env set -p shop --previews ADMIN_PASSWORD=preview --yes");
+
+        var preview = (await shop.WaitForAsync(commit, "current")).Stack;
+        Assert.Equal("preview", shop.Cluster.RunningContainers($"{preview}_web").Single().GetVariable("PASSWORD"));
+    }
+
+    [Fact]
+    public async Task A_preview_builds_the_image_whose_tag_production_runs()
+    {
+        await using var shop = await BuiltShop.StartAsync();
+        await shop.Git.CommitAsync("shop", [("compose.yaml", SimulatedBuilder.Compose("v1", "image: 'sim:runs'"))]);
+        await shop.Cluster.RunAsync(shop.Follow);
+        await shop.Cluster.RunAsync(TurnOn);
+
+        var commit = await shop.Git.CommitToBranchAsync(
+            "feature/x",
+            SimulatedBuilder.Compose("b1", "image: 'sim:runs'")
+        );
+
+        Assert.Equal(["b1"], shop.ListVersions((await shop.WaitForAsync(commit, "current")).Stack));
+    }
+
+    [Fact]
+    public async Task A_domain_that_a_wildcard_route_covers_is_refused()
+    {
+        await using var shop = await BuiltShop.StartAsync();
+        await shop.Git.CommitAsync(
+            "shop",
+            [
+                (
+                    "compose.yaml",
+                    "services: {web: {image: 'sim:runs', x-gantry: {ingress: {host: '*.pre.test', port: 80}}}}"
+                ),
+            ]
+        );
+        await shop.Cluster.RunAsync(shop.Follow);
+
+        Assert.Contains(
+            "preview.pre.test",
+            (await shop.Cluster.RunAsync(TurnOn, ExitCode.Error)).Error,
+            StringComparison.Ordinal
+        );
+        await shop.Cluster.RunAsync(TurnOn.Replace("pre.test", "preview.pre.test", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_preview_has_a_password_until_that_is_removed()
+    {
+        await using var shop = await StartAsync();
+        var preview = (
+            await shop.WaitForAsync(await shop.Git.CommitToBranchAsync("feature/x", Compose("b1")), "current")
+        ).Stack;
+        var state = () => shop.Cluster.Nodes[0].State!;
+
+        Assert.Matches(
+            @"^GANTRY_PREVIEW_PASSWORD=\w{20}$",
+            (await shop.Cluster.RunAsync("env ls -p shop --previews")).Out.Trim()
+        );
+        Assert.True(state().FindService(preview, "web")!.Spec.Ingress.Single().NeedsPassword());
+        Assert.False(state().FindService("shop", "web")!.Spec.Ingress.Single().NeedsPassword());
+
+        await shop.Cluster.RunAsync("env rm -p shop --previews GANTRY_PREVIEW_PASSWORD --yes");
+        await shop.Cluster.RunAsync(TurnOn);
+        await shop.Cluster.AdvanceUntilAsync(() =>
+            !state().FindService(preview, "web")!.Spec.Ingress.Single().NeedsPassword()
+        );
+        Assert.Empty(await shop.Cluster.ListConditionsAsync());
+    }
+
+    [Fact]
+    public async Task A_preview_runs_only_the_schedules_of_its_own_file()
+    {
+        const string Job = "{image: 'sim:exit-0', x-gantry: {cron: {schedule: '* * * * *'}}}";
+        await using var shop = await StartAsync();
+        await shop.Git.CommitAsync(
+            "preview",
+            [("compose.preview.yaml", "services: {report: {x-gantry: {cron: {schedule: '* * * * *'}}}}")]
+        );
+
+        var commit = await shop.Git.CommitToBranchAsync("feature/x", $"services: {{mail: {Job}, report: {Job}}}");
+        var preview = (await shop.WaitForAsync(commit, "current")).Stack;
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromMinutes(2));
+
+        var state = shop.Cluster.Nodes[0].State!;
+        Assert.Empty(state.GetRuns(state.FindService(preview, "mail")!.Id));
+        Assert.NotEmpty(state.GetRuns(state.FindService(preview, "report")!.Id));
     }
 
     internal static async Task<BuiltShop> StartAsync(int nodes = 1, int managers = 1)

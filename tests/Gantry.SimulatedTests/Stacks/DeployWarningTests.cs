@@ -12,16 +12,17 @@ public sealed class DeployWarningTests
     {
         await using var cluster = await TestCluster.StartAsync();
         var unset = string.Join(' ', Enumerable.Range(1, 30).Select(number => $"$UNSET{number}"));
-        var compose = $"services: {{db: {{image: 'sim:runs', ports: ['5432:5432'], command: 'run {unset}'}}}}";
+        var compose =
+            $"services: {{db: {{image: 'sim:runs', ports: ['8088:8000'], x-gantry: {{ingress: {{port: 8088}}}}, command: 'run {unset}'}}}}";
 
         var strict = await cluster.DeployAsync("shop", compose, "--strict", ExitCode.Validation);
         Assert.Empty(await cluster.ListAsync<StackItem>("stack ls"));
         var verbose = await cluster.RunAsync("plan shop --verbose");
         var deployed = await cluster.DeployAsync("shop", compose);
 
-        Assert.All([strict.Error, verbose.Out], text => Assert.Matches("(?s)port 5432.*UNSET30", text));
+        Assert.All([strict.Error, verbose.Out], text => Assert.Matches("(?s)port 8088.*UNSET30", text));
         Assert.Matches(
-            "^Stack shop .*\nwarning: .*port 5432.*\nwarning: .*29 more.*\nwarning: .*--verbose",
+            "^Stack shop .*\nwarning: .*port 8088.*\nwarning: .*29 more.*\nwarning: .*--verbose",
             deployed.Error
         );
     }

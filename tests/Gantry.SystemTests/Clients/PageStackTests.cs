@@ -14,7 +14,7 @@ public sealed class PageStackTests : PageTest
             command: [sh, -c, "test -e /data/order || echo first > /data/order; exec httpd -f -p 8080"]
             stop_signal: SIGKILL
             volumes: [data:/data]
-            x-gantry: {backup: {schedule: "off"}, ingress: {host: shop.example.com, port: 8080}}
+            x-gantry: {backup: {schedule: "off"}, ingress: {host: shop.example.com, port: 8080, tls: off}}
         volumes: {data: {}}
         """;
 
@@ -76,7 +76,7 @@ public sealed class PageStackTests : PageTest
                 image: busybox:1.36
                 command: [sh, -c, "mkdir cgi-bin; printf '#!/bin/sh\\necho Status: 500; echo' > cgi-bin/index.cgi; chmod +x cgi-bin/*; exec httpd -f"]
                 stop_signal: SIGKILL
-                x-gantry: {ingress: {host: shop.example.com, port: 80}}
+                x-gantry: {ingress: {host: shop.example.com, port: 80, tls: off}}
             """;
         await Server.DeployAndWaitAsync("shop", Failing, Ct);
 

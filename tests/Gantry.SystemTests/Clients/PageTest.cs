@@ -19,7 +19,7 @@ public abstract class PageTest : IAsyncLifetime
             init: true
             command: [sh, -ec, "httpd -p 8080; while :; do echo 'GET /products 200'; echo 'WARN slow query'; sleep 1; done"]
             deploy: {update_config: {monitor: 1s, failure_action: pause}}
-            x-gantry: {ingress: {host: shop.example.com, port: 8080}}
+            x-gantry: {ingress: {host: shop.example.com, port: 8080, tls: off}}
           db:
             image: busybox:1.36
             init: true

@@ -15,7 +15,7 @@ public sealed class PageTests
             command: [sh, -ec, "httpd -p 8080; while :; do echo 'GET /products 200'; echo 'WARN slow query'; sleep 1; done"]
             ports: ["8080:8080"]
             deploy: {replicas: 3, update_config: {monitor: 2s}}
-            x-gantry: {ingress: {host: shop.example.com, port: 8080}}
+            x-gantry: {ingress: {host: shop.example.com, port: 8080, tls: off}}
           cache:
             image: busybox:1.36
             init: true

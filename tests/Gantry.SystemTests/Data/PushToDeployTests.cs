@@ -50,13 +50,15 @@ public sealed class PushToDeployTests : IDisposable
                 @"https://feature-cart-\w+\.preview\.test"
             )
             .Value;
-        Assert.Matches("\"orders\":0,.*\"version\":\"cart\"", await GetPageAsync(url));
+        Assert.Equal("401", await GetPageAsync($"-o /dev/null -w '%{{http_code}}' {url}"));
+        const string Login = "-u preview:$(gantry env ls -p shop --previews | sed -n s/^GANTRY_PREVIEW_PASSWORD=//p)";
+        Assert.Matches("\"orders\":0,.*\"version\":\"cart\"", await GetPageAsync($"{Login} {url}"));
         Assert.Contains(url, await RunAsync("gantry status shop"), StringComparison.Ordinal);
 
         await FollowAsync("Push a build that needs too much memory");
         await WaitForCheckAsync("gantry/shop-feature-cart", "failure");
         Assert.Contains("killed at its memory limit", await RunAsync("gantry source ls"), StringComparison.Ordinal);
-        Assert.Contains("cart", await GetPageAsync(url), StringComparison.Ordinal);
+        Assert.Contains("cart", await GetPageAsync($"{Login} {url}"), StringComparison.Ordinal);
 
         await FollowAsync("Delete the branch");
         var after = "";

@@ -19,7 +19,7 @@ public sealed class StackMomentTests
             healthcheck: {test: [CMD, pg_isready, -h, 127.0.0.1], interval: 2s, retries: 60}
             volumes: [rows:/var/lib/postgresql/data]
             deploy: {placement: {constraints: [node.name == m2]}}
-            ports: ["5432:5432"]
+            ports: ["0.0.0.0:5432:5432"]
           web:
             image: lab/postgres:15
             environment: {PGHOST: DB_ADDRESS, PGUSER: postgres, PGPASSWORD: rows}

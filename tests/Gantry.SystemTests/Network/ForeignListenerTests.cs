@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Gantry.Model.Deployments;
 using Gantry.SystemTests.Testing;
 using Gantry.Testing;
+using Gantry.Testing.Docker;
 
 namespace Gantry.SystemTests.Network;
 
@@ -12,16 +13,45 @@ public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<Sh
     private readonly ServerProcess _server = shared.Process;
 
     [Fact]
-    public async Task A_foreign_process_keeps_a_published_port_until_it_releases_the_port()
+    public async Task A_port_of_a_host_process_is_refused()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.CreateName("held");
         using var foreign = new TcpListener(IPAddress.Loopback, 0);
         foreign.Start();
         var port = ((IPEndPoint)foreign.LocalEndpoint).Port;
-        var name = (await File.ReadAllTextAsync("/proc/self/comm", ct)).Trim();
-        var reason =
-            $"port {port}/tcp of node here is in use by process {name} (pid {Environment.ProcessId}) on 127.0.0.1:{port}";
+
+        var refusal = await Assert.ThrowsAnyAsync<Exception>(() =>
+            _server.Api.DeployAsync(RandomStack.CreateName("held"), Composes.Web(port, replicas: 1), ct)
+        );
+
+        Assert.Contains(
+            $"(pid {Environment.ProcessId}) on 127.0.0.1:{port}",
+            refusal.Message,
+            StringComparison.Ordinal
+        );
+        await AssertReachesAsync(foreign, port, ct);
+    }
+
+    [Fact]
+    public async Task A_foreign_container_keeps_a_published_port_until_it_releases_the_port()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var stack = RandomStack.CreateName("held");
+        var port = Ports.FindFree();
+        await HostTool.RunAsync(
+            ct,
+            "docker",
+            "run",
+            "-d",
+            "--name",
+            stack,
+            "-p",
+            $"127.0.0.1:{port}:80",
+            LocalEngine.Busybox,
+            "sleep",
+            "600"
+        );
+        var reason = $"port {port}/tcp of node here is in use by process docker-proxy";
 
         var id = Assert.NotNull(
             (await _server.Api.DeployAsync(stack, Composes.Web(port, replicas: 1), ct)).DeploymentId
@@ -33,25 +63,24 @@ public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<Sh
             ct
         );
         await _server.WaitUntilAsync(
-            async token => (await _server.Api.DeploymentAsync(id, token)).Services.Any(s => s.Blocked == reason),
+            async token =>
+                (await _server.Api.DeploymentAsync(id, token)).Services.Any(s =>
+                    s.Blocked?.StartsWith(reason, StringComparison.Ordinal) is true
+                ),
             Eventually.WaitTimeout,
             reason,
             ct
         );
 
         Assert.Equal(DeploymentState.Running, (await _server.Api.DeploymentAsync(id, ct)).State);
-        Assert.Equal(
-            ("updating", reason),
-            (await _server.Api.GetServicesAsync(stack, ct)) is [var service]
-                ? (service.State, service.Blocked)
-                : default
-        );
+        var service = Assert.Single(await _server.Api.GetServicesAsync(stack, ct));
+        Assert.Equal("updating", service.State);
+        Assert.StartsWith(reason, service.Blocked, StringComparison.Ordinal);
         Assert.Contains((await _server.Api.GetStatusAsync(ct)).Checks, c =>
             c.Name == "published ports" && c.Problem?.Contains($"{port}/tcp", StringComparison.Ordinal) == true
         );
-        await AssertReachesAsync(foreign, port, ct);
 
-        foreign.Stop();
+        await HostTool.RunAsync(ct, "docker", "rm", "--force", stack);
         var ended = await _server.WaitForDeploymentAsync(id, Eventually.WaitTimeout, ct);
         await using var caller = new PortCaller(port);
         await caller.WaitUntilAnsweredAsync(3, ct);

@@ -146,6 +146,38 @@ public sealed class RouteOptionTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("auto:a.test", true, "http", false, 308)]
+    [InlineData("auto:a.test", true, "https", false, 200)]
+    [InlineData("auto:a.test", false, "https", false, 308)]
+    [InlineData("internal:a.test", true, "http", false, 200)]
+    [InlineData("internal:a.test", false, "http", false, 308)]
+    [InlineData("internal:a.test", true, "http", true, 308)]
+    [InlineData("internal:a.test", true, "https", true, 401)]
+    public async Task The_default_redirect_to_HTTPS_waits_for_a_certificate_and_spares_a_proxy(
+        string certificate,
+        bool isDefault,
+        string forwarded,
+        bool hasPassword,
+        int status
+    )
+    {
+        var route = _route with
+        {
+            Tls = IngressTlsKeywords.Auto,
+            IsTlsDefault = isDefault,
+            BasicAuthUsers = hasPassword ? ["ann:{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g="] : null,
+        };
+        var config = CreateConfig(route, [First]) with
+        {
+            HttpsPort = 443,
+            Certificates = [new(certificate, 1, ["a.test"])],
+        };
+        _handler.Use(_tables.Build(config), config);
+
+        Assert.Equal(status, (await GetAsync("/", ("Host", "a.test"), ("X-Forwarded-Proto", forwarded))).Status);
+    }
+
+    [Theory]
     [InlineData("https://new.test", false, 307, "https://new.test/a?b=c")]
     [InlineData("https://new.test/start", true, 308, "https://new.test/start")]
     public async Task A_redirect_keeps_the_path_unless_it_names_one(

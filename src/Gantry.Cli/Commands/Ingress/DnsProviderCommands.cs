@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Compose.Interpolation;
@@ -57,9 +56,7 @@ internal static class DnsProviderCommands
                     context.GetAll(resolvers),
                     context.Get(delay) is { } text ? TimeOptionParser.Parse(delay.Name, text) : null
                 );
-                var content = context.Get(file) is { } path
-                    ? Encoding.UTF8.GetString(await InputFile.ReadAsync(context, path, ct))
-                    : "";
+                var content = context.Get(file) is { } path ? await InputFile.ReadTextAsync(context, path, ct) : "";
                 var variables = DotenvParser.Parse(context.Get(file) ?? "", content, context.Environment.Variable);
                 if (variables.Problems.Count > 0)
                     throw new CliException(

@@ -28,6 +28,7 @@ internal sealed class DeployRequestBuilder(
     private DeployInputs? _inputs;
     private BuildResults _built = BuildResults.None;
     private bool? _overrideAnswer;
+    private Danger? _overrideDanger;
 
     private LocalImageUploader Images => field ??= new(context.Api, context.Printer, context.IsQuiet);
 
@@ -55,6 +56,8 @@ internal sealed class DeployRequestBuilder(
     /// <inheritdoc cref="DeployRequest.BuildInputs"/>
     public IReadOnlyDictionary<string, string>? BuildInputs => _built.Inputs.Count == 0 ? null : _built.Inputs;
 
+    private bool CanAsk => context.IsInteractive && !context.IsDryRun && !context.Get(context.Common.Yes);
+
     private ComposeFileOptions Source =>
         Files
         ?? new(
@@ -73,6 +76,12 @@ internal sealed class DeployRequestBuilder(
     public async Task<(string Stack, DeployRequest Request)> GatherAsync(bool isDryRun, CancellationToken ct)
     {
         var gathered = await ReadAsync(ct);
+        if (_overrideDanger is not null && !isDryRun && !context.IsDryRun)
+        {
+            context.ThrowIfNotAccepted(_overrideDanger);
+            _overrideAnswer = true;
+        }
+
         if (!isDryRun)
             (
                 Target
@@ -263,11 +272,16 @@ internal sealed class DeployRequestBuilder(
             return true;
         if (_inputs.UsesIgnoredOverride is false)
             return false;
-        if (!context.IsInteractive || context.IsDryRun || context.Get(context.Common.Yes))
+        var name = Path.GetFileName(file);
+        var reason = $"{name} is not in git, so it may be meant for development.";
+        var danger = Danger.Create(Danger.OverrideFile, name, $"{reason} To leave it out, name the files with -f.");
+        if (!CanAsk || context.AcceptedDangers.Contains(danger.Name))
+        {
+            _overrideDanger = danger;
             return true;
+        }
 
-        var question =
-            $"{Path.GetFileName(file)} is not in git, so it may be meant for development. Use it for stack {Target.Stack}, now and from now on?";
+        var question = $"{reason} Use it for stack {Target.Stack}, now and from now on?";
         _overrideAnswer = await context.Printer.ConfirmAsync(question, ct);
         return _overrideAnswer.Value;
     }

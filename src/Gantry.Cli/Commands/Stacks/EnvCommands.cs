@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Output;
@@ -123,7 +122,7 @@ internal static class EnvCommands
             async (context, ct) =>
             {
                 var path = context.Get(file);
-                var text = Encoding.UTF8.GetString(await InputFile.ReadAsync(context, path, ct));
+                var text = await InputFile.ReadTextAsync(context, path, ct);
                 var import = DotenvImport.Parse(path, text);
                 if (import.Problems is [_, ..])
                     throw new CliException(ExitCode.Validation, $"Cannot import {path}. Nothing was changed.")
@@ -142,7 +141,7 @@ internal static class EnvCommands
     {
         var value = context.Environment.InIsTerminal
             ? await MissingArgumentPrompt.ReadSecretAsync(context, $"Value of {name}: ", "NAME=VALUE", ct)
-            : Encoding.UTF8.GetString(await InputFile.ReadAsync(context, file: null, ct)).TrimEnd('\r', '\n');
+            : (await InputFile.ReadTextAsync(context, file: null, ct)).TrimEnd('\r', '\n');
         return value != ""
             ? value
             : throw CliException.CreateUsageError("No value was given.", "To store an empty value, write NAME=.");

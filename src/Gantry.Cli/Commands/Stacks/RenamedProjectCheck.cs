@@ -12,8 +12,8 @@ namespace Gantry.Cli.Commands.Stacks;
 /// </summary>
 internal sealed class RenamedProjectCheck(CommandContext context, ProjectOutline project, string stack)
 {
-    /// <summary>For a plan, without a terminal, or with <c>--yes</c>, it only warns.</summary>
-    /// <exception cref="CliException">The user has declined.</exception>
+    /// <summary>For a plan, it only warns. Without a terminal, or with <c>--yes</c>, the user must have accepted it.</summary>
+    /// <exception cref="CliException">The user has declined, or has not accepted it.</exception>
     public static async Task RunAsync(
         CommandContext context,
         DeployRequestBuilder request,
@@ -31,13 +31,16 @@ internal sealed class RenamedProjectCheck(CommandContext context, ProjectOutline
         var message =
             $"This project looks like stack {earlier}, but its folder now names it {target.Stack}. A new stack starts without the data of {earlier}. "
             + $"To keep that name and its data, put `name: {earlier}` at the top of the compose file. To take over one volume, run 'gantry stack rm {earlier}' if that stack still exists, and give the volume `name: {earlier}_VOLUME`.";
-        if (isPlan || !context.IsInteractive || context.Get(context.Common.Yes))
-        {
+        var danger = Danger.Create(Danger.RenamedFolder, target.Stack, message);
+        if (isPlan || context.IsDryRun)
             context.Printer.WriteWarning(message);
-            return;
-        }
-
-        if (!await context.Printer.ConfirmAsync($"{message} Create {target.Stack} anyway?", ct))
+        else if (
+            !context.IsInteractive
+            || context.Get(context.Common.Yes)
+            || context.AcceptedDangers.Contains(danger.Name)
+        )
+            context.ThrowIfNotAccepted(danger);
+        else if (!await context.Printer.ConfirmAsync($"{message} Create {target.Stack} anyway?", ct))
             throw new CliException(ExitCode.Error, "Cancelled. Nothing was changed.");
     }
 

@@ -152,7 +152,12 @@ internal sealed class ImportHandler(
     private async Task DeployAsync(NodeOperationAttempt attempt, ImportPlanStack stack, CancellationToken ct)
     {
         var request = new DeployRequest(stack.Bundle, Message: $"Imported by operation {attempt.Operation.Id}");
-        for (var count = 1; await stacks.DeployAsync(stack.Name, request, attempt.Caller, ct) is { } problem; count++)
+        var import = new DeployExtension { IsImport = true };
+        for (
+            var count = 1;
+            await stacks.DeployAsync(stack.Name, request, import, attempt.Caller, ct) is { } problem;
+            count++
+        )
         {
             if (count == MaxDeploys)
                 throw new NodeOperationException($"Stack {stack.Name} did not start in Gantry: {problem}");

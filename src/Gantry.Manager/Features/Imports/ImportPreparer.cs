@@ -44,7 +44,13 @@ internal sealed class ImportPreparer(StoreSecretOperation storeSecret, StackDepl
         );
 
         foreach (var stack in plan.Summary.Stacks)
-            await stacks.CheckAsync(stack.Name, new DeployRequest(stack.Bundle), attempt.Caller, ct);
+            await stacks.CheckAsync(
+                stack.Name,
+                new DeployRequest(stack.Bundle),
+                new DeployExtension { IsImport = true },
+                attempt.Caller,
+                ct
+            );
     }
 
     // An image without 'cat' cannot show its secrets, but another service may have the same one.

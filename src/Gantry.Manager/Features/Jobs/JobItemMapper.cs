@@ -14,7 +14,7 @@ internal static class JobItemMapper
         var last = state.GetRuns(service.Id).LastOrDefault();
         var cron = service.Spec.Cron;
         var next =
-            cron is null || service.IsCronSuspended || service.IsStopped ? null : GetNextRunTime(service, cron, now);
+            cron is null || service.IgnoresSchedule() || service.IsStopped ? null : GetNextRunTime(service, cron, now);
         return new JobItem(
             service.Id,
             service.Stack,
@@ -23,7 +23,7 @@ internal static class JobItemMapper
             GetState(state, service),
             cron?.Schedule,
             cron is null ? null : cron.TimeZone ?? "UTC",
-            service.IsCronSuspended,
+            service.IgnoresSchedule(),
             next,
             last
         )

@@ -1,8 +1,10 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
+using System.Text;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.State;
+using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
@@ -18,7 +20,12 @@ internal sealed class StackValueCache(DataKeyCipher cipher)
         var revisions = state.GetRevisions(stack).ToList();
         var services = state.GetServices(stack).ToList();
         var newest = revisions.LastOrDefault();
-        List<object> sources = [.. services.SelectMany(service => (object[])[service.FileSpec, service.Overrides])];
+        var secrets = ListSecrets(state, stack, services);
+        List<object> sources =
+        [
+            .. services.SelectMany(service => (object[])[service.FileSpec, service.Overrides]),
+            .. secrets,
+        ];
         if (
             newest is not null
             && _byNewestRevision.TryGetValue(newest, out var cached)
@@ -38,11 +45,42 @@ internal sealed class StackValueCache(DataKeyCipher cipher)
         var values = new StackValues(
             canRead ? [.. revisions.Select(TryOpen).OfType<Bundle>()] : [],
             specs,
+            canRead ? secrets.Select(TryOpen).OfType<string>() : [],
             [.. specs.Select(spec => $"{stack}_{spec.Name}"), .. state.Nodes.Select(node => node.Name)]
         );
         if (newest is not null && canRead)
             _byNewestRevision.AddOrUpdate(newest, new Entry(sources, values));
         return values;
+    }
+
+    // A log outlives the version of a secret that its container had. A build's secrets are in no container.
+    private static List<StoredSecretVersion> ListSecrets(Snapshot state, string stack, List<Service> services)
+    {
+        var granted = services
+            .SelectMany(service => state.GetRevisions(service.Id))
+            .SelectMany(revision => revision.Container.Secrets.Select(grant => grant.Source));
+        var built = services
+            .SelectMany(service => service.FileSpec.Build?.Secrets ?? [])
+            .Select(secret => secret.Source);
+        var names = granted.Concat(built).ToHashSet();
+        return
+        [
+            .. state.Secrets.Where(secret =>
+                secret.Kind == SecretKind.Secret && (secret.Stack == stack || names.Contains(secret.Name))
+            ),
+        ];
+    }
+
+    private string? TryOpen(StoredSecretVersion secret)
+    {
+        try
+        {
+            return Encoding.UTF8.GetString(cipher.Open(secret.Sealed));
+        }
+        catch (CryptographicException)
+        {
+            return null;
+        }
     }
 
     // Without its files, no command or label of a revision counts as literal.

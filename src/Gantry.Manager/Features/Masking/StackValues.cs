@@ -9,7 +9,7 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Masking;
 
-/// <summary>The values of a stack's variables and environments, and the text that its files have without them. Immutable.</summary>
+/// <summary>The values of a stack's variables, environments and secrets, and the text that its files have without them. Immutable.</summary>
 internal sealed partial class StackValues
 {
     /// <summary>Shorter values, such as <c>true</c> or a port, are ordinary words of a message.</summary>
@@ -37,7 +37,12 @@ internal sealed partial class StackValues
     private readonly SearchValues<string> _anyForm;
 
     /// <param name="names">Names that stay visible, besides those of images and hosts.</param>
-    public StackValues(List<Bundle> bundles, List<ServiceSpec> services, IEnumerable<string> names)
+    public StackValues(
+        List<Bundle> bundles,
+        List<ServiceSpec> services,
+        IEnumerable<string> secrets,
+        IEnumerable<string> names
+    )
     {
         var variables = bundles.SelectMany(bundle => BundleFileClassifier.ReadVariables(bundle).Values.Values).ToList();
         _variableWords = [.. variables, .. variables.SelectMany(value => value.Split())];
@@ -55,7 +60,7 @@ internal sealed partial class StackValues
         var commands = containers.SelectMany(GetCommandWords).Distinct().Where(word => !IsLiteral(word));
         var environments = containers.SelectMany(GetEnvironmentValues);
         var visible = string.Join('\0', names.Concat(services.SelectMany(GetVisibleTexts)).Distinct());
-        _forms = SecretRedactor.GetForms([.. variables, .. environments, .. commands], part =>
+        _forms = SecretRedactor.GetForms([.. variables, .. environments, .. commands, .. secrets], part =>
             part.Length >= MinLength && !visible.Contains(part, StringComparison.Ordinal)
         );
         _anyForm = SearchValues.Create([.. _forms], StringComparison.Ordinal);

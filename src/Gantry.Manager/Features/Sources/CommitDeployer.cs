@@ -3,6 +3,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.ProjectFiles;
 using Gantry.Manager.Features.Sources.Builds;
+using Gantry.Manager.Features.Sources.Previews;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -56,6 +57,7 @@ internal sealed class CommitDeployer(
             call = call with { AcceptedKinds = PreviewDangers };
 
         var files = await reader.ReadAsync(source, checkout, ct);
+        ThrowIfEnvFileIsNotAccepted(source, files);
         if (checkout.IsRebuild && files is { Stack: not null, Images.ByService.Count: 0 })
             throw ApiProblemFactory.CreateRefused(
                 $"The cluster builds no image of stack {source.Stack}. Leave out --rebuild."
@@ -98,6 +100,18 @@ internal sealed class CommitDeployer(
     public static StackChangeOutcome.Conflict CreateConflict(string stack) =>
         new($"Stack {stack} or its source has changed meanwhile. Try again.");
 
+    private void ThrowIfEnvFileIsNotAccepted(GitSource source, CommitFiles files)
+    {
+        var state = store.Current;
+        if (
+            state.FindStack(source.Stack)?.Preview is not { } preview
+            || state.FindByName<GitSource>(preview.Parent) is not { } parent
+        )
+            return;
+        if (PreviewEnvFiles.FindProblems(parent, files).ToList() is [_, ..] problems)
+            throw ApiProblemFactory.CreateRefused(string.Join(' ', problems));
+    }
+
     private async Task<StackChangeReport> ReleaseAsync(
         GitSource source,
         CommitFiles files,
@@ -130,6 +144,7 @@ internal sealed class CommitDeployer(
         GitSource? prepared = null;
         var extension = new DeployExtension
         {
+            IsCommit = true,
             LookUpImages = () => input.ResolveImagesAsync(ct),
             BeforeCommit = context =>
             {

@@ -32,6 +32,22 @@ internal sealed record CommitFiles(
                 .Values,
         };
 
+    /// <summary>Lists the variables that only the <c>.env</c> of the commit supplies.</summary>
+    public List<string> ListDotenvVariables() =>
+        [.. Gathered.Bundle.Variables.Keys.Except([CommitInputHasher.CommitVariable, .. StoredVariables.Keys])];
+
+    /// <summary>Lists the env files of the commit whose values the stored variables do not all replace.</summary>
+    public IEnumerable<string> ListEnvFiles() =>
+        ((Gathered.Reading as ComposeReadResult.ValidStack)?.EnvFiles ?? []).Union(
+            ListDotenvVariables() is [] ? [] : [".env"]
+        );
+
+    /// <summary>Lists the variables that the files use without a default, and that have no value.</summary>
+    public IEnumerable<string> ListUnsetVariables() =>
+        ((Gathered.Reading as ComposeReadResult.ValidStack)?.BlankVariables ?? []).Except(
+            ResolveVariables().Variables.Keys
+        );
+
     /// <summary>Lists the services whose images are missing, each after its bases.</summary>
     public List<ServiceSpec> ListBuilds() =>
         BuildOrder.List(Stack?.Services ?? [], Images.Missing.Select(image => image.Service.Name));

@@ -56,7 +56,7 @@ internal sealed class CommitReader(StateStore store, DataKeyCipher cipher, Check
 
         try
         {
-            var images = BuildPlan.Create(store.Current, stack, files.Folder, checkout.Root, ct);
+            var images = BuildPlan.Create(store.Current, stack, files.Folder, checkout, ct);
             return files with { Images = checkout.IsRebuild ? images.ToRebuild() : images };
         }
         catch (Exception ex) when (ex is ArgumentException or IOException)

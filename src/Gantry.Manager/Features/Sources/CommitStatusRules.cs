@@ -21,16 +21,19 @@ internal static class CommitStatusRules
             .FirstOrDefault(status => status.Outcome != CommitOutcome.Pending);
     }
 
-    /// <summary>Returns the first URL of a stack that has a host name; null if there is none.</summary>
+    /// <summary>Returns a preview's own URL, or the first one of a stack that has a host name; null if there is none.</summary>
     public static string? FindUrl(Snapshot state, string stack) =>
         state
             .GetServices(stack)
             .SelectMany(service => service.Spec.Ingress)
             .SelectMany(
                 route => route.ListAddresses().Where(address => address.Host is not (null or ['*', ..])),
-                (route, address) => new ServiceUrl(address.Host, address.Prefix, route.Tls).Format(server: "")
+                (route, address) => new ServiceUrl(address.Host, address.Prefix, route.Tls)
             )
-            .FirstOrDefault();
+            .MinBy(url =>
+                state.FindStack(stack)?.Preview is { } preview && (url.Hostname != preview.GetHost() || url.Path != "")
+            )
+            ?.Format(server: "");
 
     /// <returns>Null if the posted status stays.</returns>
     private static CommitOutcome? FindOutcome(Snapshot state, GitSource source)

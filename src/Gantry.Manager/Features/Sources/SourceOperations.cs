@@ -63,12 +63,12 @@ internal sealed partial class SourceOperations(
             throw ApiProblemFactory.CreateRefused(
                 $"Stack {stack} follows its repository with {string.Join(" and ", dropped)}, which this deploy would reset. Repeat these options, or change single settings with 'gantry source update {stack}'."
             );
-        var setup = await previews.PrepareAsync(previous, source, call.Caller, ct);
+        var setup = await previews.PrepareAsync(previous, source, namesPattern: false, call, ct);
         var report = await DeployAsync(
             source,
             condition,
             call,
-            context => setup.ApplyTo(ApplySettings(context, source, previous)),
+            context => previews.Commit(context, setup, ApplySettings(context, source, previous)),
             ct
         );
         return report with
@@ -112,7 +112,7 @@ internal sealed partial class SourceOperations(
             takesOver,
             ct
         );
-        var setup = await previews.PrepareAsync(previous, source, call.Caller, ct);
+        var setup = await previews.PrepareAsync(previous, source, update.Previews is not null, call, ct);
         var report =
             hasNewSelection && !previous.IsPaused && state.FindStack(stack) is { IsStopped: false }
                 ? await DeployAsync(source, condition, call, Prepare, ct)
@@ -120,7 +120,7 @@ internal sealed partial class SourceOperations(
         return report with { Warnings = [.. setup.Warnings, .. report.Warnings] };
 
         GitSource? Prepare(ChangeContext context) =>
-            AcceptImages(setup.ApplyTo(ApplySettings(context, source, previous)), update);
+            AcceptImages(previews.Commit(context, setup, ApplySettings(context, source, previous)), update);
     }
 
     /// <summary>Deploys the newest commit, even if it was tried before, or the source is paused.</summary>

@@ -56,18 +56,7 @@ internal sealed partial class ChangeVariablesOperation(
             return new StackChangeOutcome.Rejected(problem);
 
         context.StoreVariables(cipher, name, Apply(change, before), forPreviews: true);
-        foreach (
-            var source in state
-                .GetPreviews(name)
-                .Select(preview => state.FindByName<GitSource>(preview.Name))
-                .OfType<GitSource>()
-        )
-            context.Tx.Put(
-                source.RequestReread(context.Now) with
-                {
-                    Input = source.Input is { } input ? input with { Hash = "" } : null,
-                }
-            );
+        context.RereadPreviews(name);
         return new StackChangeOutcome.Unchanged(name);
     }
 

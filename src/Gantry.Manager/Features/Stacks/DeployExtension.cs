@@ -4,9 +4,15 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Stacks;
 
-/// <summary>What a redeploy, a git source or a change of variables adds to a deploy.</summary>
+/// <summary>What a redeploy, an import, a git source or a change of variables adds to a deploy.</summary>
 internal sealed record DeployExtension
 {
+    /// <summary>Whether the stack already runs outside Gantry. Its ports and routes then stay as they are.</summary>
+    public bool IsImport { get; init; }
+
+    /// <summary>Whether a commit brings the files, and so has removed the variables that they lack.</summary>
+    public bool IsCommit { get; init; }
+
     /// <summary>Runs before the files are parsed, after the stored files and variables were added.</summary>
     public Func<Bundle, Bundle>? ChangeBundle { get; init; }
 

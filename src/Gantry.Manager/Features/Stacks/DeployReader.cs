@@ -6,6 +6,7 @@ using Gantry.Manager.Features.Images;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
+using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Stacks;
@@ -15,8 +16,7 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
 {
     private const int MaxMessageLength = 1_000;
 
-    /// <param name="changeBundle">See <see cref="DeployExtension.ChangeBundle"/>.</param>
-    public DeployStepResult<ParsedDeploy> Read(string name, DeployRequest request, Func<Bundle, Bundle>? changeBundle)
+    public DeployStepResult<ParsedDeploy> Read(string name, DeployRequest request, DeployExtension extension)
     {
         var state = store.Current;
         var problem = StackAdmissionChecks.ValidateName(name)
@@ -34,35 +34,59 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
                 Prune = request.Prune && deployed.Prune,
             };
 
-        request = request with { Bundle = WithStoredVariables(state, name, request.Bundle, changeBundle) };
+        request = request with { Bundle = WithStoredVariables(state, name, request.Bundle, extension.ChangeBundle) };
         var outcome = UploadedComposeReader.Read(name, request.Bundle);
         if (outcome is ComposeReadOutcome.Invalid invalid)
             return new StackChangeOutcome.InvalidCompose(invalid.Problems);
 
         var compose = (ComposeReadOutcome.ParsedCompose)outcome;
         var stack = addresses.Normalize(FileCommandStarter.Narrow(compose.Stack, request)) with { Name = name };
-        if (FindPreviewProblems(state, stack) is [_, ..] problems)
+        if (FindPreviewProblems(state, stack, compose) is [_, ..] problems)
             return StackChangeOutcome.Rejected.FromProblems(problems);
 
         var parsed = new ParsedDeploy(
             deployed is null ? request : UploadedImageSelector.WithoutOutdatedImages(state, stack, request),
             compose with
             {
-                Stack = state.IsPreview(name) ? PreviewRules.Confine(stack) : stack,
+                Stack = ConfineIfPreview(state, stack, request.Bundle),
             },
             deployed,
             state.GetEnvironment(name).Version
         );
-        return CompareWithLastFiles(state, parsed, last);
+        parsed = CompareWithLastFiles(state, parsed, last, extension.IsCommit);
+        return extension.IsImport ? parsed : ApplyDefaults(state, parsed);
+    }
+
+    private static StackSpec ConfineIfPreview(Snapshot state, StackSpec stack, Bundle bundle) =>
+        state.IsPreview(stack.Name)
+            ? PreviewRules.Confine(stack, bundle.StoredVariables?.GetValueOrDefault(StackPreview.PasswordVariable))
+            : stack;
+
+    private static DeployStepResult<ParsedDeploy> ApplyDefaults(Snapshot state, ParsedDeploy parsed)
+    {
+        var defaults = new EndpointDefaults(state, parsed.Compose.Stack);
+        if (defaults.FindProblems().ToList() is [_, ..] problems)
+            return StackChangeOutcome.Rejected.FromProblems(problems);
+        return parsed with
+        {
+            Compose = parsed.Compose with { Stack = defaults.Apply() },
+            NewPorts = [.. defaults.ListNewPorts().Distinct()],
+            Notes = [new("loopback_port", [.. defaults.ListNotes()]), .. parsed.Notes],
+        };
     }
 
     /// <summary>Adds the variables and the changes from the web UI that a deploy would lose.</summary>
-    private static ParsedDeploy CompareWithLastFiles(Snapshot state, ParsedDeploy parsed, Bundle? last)
+    private static ParsedDeploy CompareWithLastFiles(Snapshot state, ParsedDeploy parsed, Bundle? last, bool isCommit)
     {
         var (request, stack) = (parsed.Request, parsed.Compose.Stack);
         var (edits, warning) = FileEditRules.Apply(state, stack, last, request);
+        var followsCommit =
+            isCommit && state.FindByName<GitSource>(stack.Name)?.Revision == state.FindStack(stack.Name)?.Revision;
         var loss =
-            request.KeepsFiles || last is null ? null : LocalVariableRules.FindLoss(stack.Name, last, request.Bundle);
+            request.KeepsFiles || last is null || followsCommit
+                ? null
+                : LocalVariableRules.FindLoss(stack.Name, last, request.Bundle)
+                    ?? LocalVariableRules.FindBlank(stack.Name, last, parsed.Compose.BlankVariables);
         return parsed with
         {
             Request = request with { Bundle = request.Bundle with { Edits = edits } },
@@ -87,14 +111,26 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
     }
 
     // A deploy would end a removal, and bring the preview back without its source.
-    private static List<string> FindPreviewProblems(Snapshot state, StackSpec stack) =>
+    private List<string> FindPreviewProblems(
+        Snapshot state,
+        StackSpec stack,
+        ComposeReadOutcome.ParsedCompose compose
+    ) =>
         state.FindStack(stack.Name) switch
         {
             { Preview: not null, IsRemoved: true } =>
             [
                 $"The preview {stack.Name} is being removed. Push to its branch to get a new one.",
             ],
-            { Preview: { } preview } => [.. PreviewRules.FindProblems(preview, stack)],
+            { Preview: { } preview } =>
+            [
+                .. PreviewRules.FindProblems(preview, stack),
+                .. PreviewRules.FindMissingVariables(
+                    preview,
+                    cipher.OpenVariables(state, preview.Parent).Keys,
+                    compose.BlankVariables.Except(compose.Variables.Keys)
+                ),
+            ],
             _ => [],
         };
 

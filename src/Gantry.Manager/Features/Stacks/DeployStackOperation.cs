@@ -15,6 +15,7 @@ internal sealed class DeployStackOperation(
     DeployReader reader,
     DeployResolver resolver,
     DeployCommitter committer,
+    HeldPortCheck heldPorts,
     VolumeCopyInspector volumes,
     ProjectFileStore files
 )
@@ -44,9 +45,12 @@ internal sealed class DeployStackOperation(
         CancellationToken ct
     )
     {
-        var read = reader.Read(name, request, extension.ChangeBundle);
+        var read = reader.Read(name, request, extension);
         if (read.IsRefused)
             return executor.Refuse(read.Refusal, call);
+
+        if (await heldPorts.FindProblemsAsync(read.Value.NewPorts, ct) is [_, ..] held)
+            return executor.Refuse(StackChangeOutcome.Rejected.FromProblems(held), call);
 
         var resolved = await resolver.ResolveAsync(read.Value, condition, call, extension.LookUpImages, ct);
         if (resolved.IsRefused)

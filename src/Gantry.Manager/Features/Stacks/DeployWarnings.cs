@@ -1,10 +1,12 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Conditions;
 using Gantry.Model.Nodes;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
@@ -43,7 +45,7 @@ internal static class DeployWarnings
             new("not_saved", [.. MountCoverage.FindWarnings(state, spec)]),
             new("route_port", [.. spec.Services.SelectMany(FindRoutesToPublishedPorts)]),
             new("ingress_port", [.. FindIngressPortWarnings(state, spec), .. FindBypassedRoutes(spec)]),
-            new("open_port", [.. OpenDatabasePortFinder.FindWarnings(spec)]),
+            new("open_port", [.. DescribeExposure(spec, ConditionType.PortOpen)]),
             new("standby_without_manager", [.. FindStandbyWarnings(after)]),
             new("host_folder", [.. HostFolderMessages.FindWarnings(state, spec)]),
             new("ignored_key", [.. StackEngineCompatibilityCheck.FindIgnoredKeys(state, spec)]),
@@ -64,6 +66,7 @@ internal static class DeployWarnings
     ) =>
         [
             new("database_upgrade", [.. DescribeUpgrades(before.State, spec, request)]),
+            new("plain_http", [.. DescribeExposure(spec, ConditionType.RouteUnencrypted)]),
             new("stays_on_node", [.. HostFolderMessages.FindNotes(before.State, spec)]),
             new("certificate_failed", [.. CertificateRetryDeployHook.FindWarnings(after.State, spec, now)]),
             new("update_waits", [.. DisruptionBudget.FindWarnings(before.State, spec)]),
@@ -71,6 +74,11 @@ internal static class DeployWarnings
             new("registry_limit", [.. DockerHubLimitCheck.FindNotes(after, request.Logins)]),
             .. request.Notes,
         ];
+
+    private static IEnumerable<string> DescribeExposure(StackSpec stack, string type) =>
+        from condition in ExposureConditions.Derive(stack.Name, stack.Services)
+        where condition.Type == type
+        select $"{condition.Message} {condition.Fix}";
 
     private static IEnumerable<string> DescribeUpgrades(
         Snapshot state,

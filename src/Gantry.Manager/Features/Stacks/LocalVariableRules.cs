@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Gantry.Compose;
 using Gantry.Compose.Interpolation;
 using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Model.Api;
@@ -6,7 +7,7 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Stacks;
 
-/// <summary>Rules for the variables that a deploy took from a project's <c>.env</c>, which only that checkout has. Pure.</summary>
+/// <summary>Rules for the variables that a deploy took from a shell or a project's <c>.env</c>, which the next one may lack. Pure.</summary>
 internal static class LocalVariableRules
 {
     private const string FileName = ".env";
@@ -38,14 +39,38 @@ internal static class LocalVariableRules
         if (lost.Count == 0)
             return null;
 
-        var names = string.Join(", ", lost.Take(MaxNamesShown)) + (lost.Count > MaxNamesShown ? ", …" : "");
         return new SuspectedDanger(
             Danger.LostVariables,
             stack,
-            $"The last deploy had values for {names}, and this one has none. They were not stored in the cluster. "
+            $"The last deploy had values for {FormatNames(lost)}, and this one has none. They were not stored in the cluster. "
                 + "To store them, run 'gantry env import .env' in the folder that has that file."
         );
     }
+
+    /// <summary>Finds the variables that had a value from a shell or an env file, and would now be blank.</summary>
+    /// <param name="blank">Those that the new files use without a default, and that are empty or not set.</param>
+    public static SuspectedDanger? FindBlank(string stack, Bundle last, IReadOnlyCollection<string> blank)
+    {
+        // Only 'env rm' and 'env set' take the value of a stored variable away.
+        var values = BundleFileClassifier.ReadVariables(last).Values;
+        var lost = blank
+            .Where(name => values.GetValueOrDefault(name) is not (null or ""))
+            .Except(last.StoredVariables?.Keys ?? [])
+            .ToList();
+        return lost.Count == 0
+            ? null
+            : new SuspectedDanger(
+                Danger.LostVariables,
+                stack,
+                $"The last deploy had a value for {FormatNames(lost)}, and this one would leave it blank. Set it, or store it with 'gantry env set'."
+            )
+            {
+                CopyId = string.Join(' ', lost),
+            };
+    }
+
+    private static string FormatNames(List<string> names) =>
+        string.Join(", ", names.Take(MaxNamesShown)) + (names.Count > MaxNamesShown ? ", …" : "");
 
     private static List<string> ListInFile(Bundle bundle) =>
         bundle.Files.FirstOrDefault(file => file.Path is FileName or $"./{FileName}") is { IsBase64: false } found

@@ -1,5 +1,6 @@
 using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Model.Api;
+using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Stacks;
@@ -18,6 +19,9 @@ internal sealed record ParsedDeploy(
 {
     /// <summary>The dangers that follow from the request alone.</summary>
     public IReadOnlyList<SuspectedDanger> Dangers { get; init; } = [];
+
+    /// <inheritdoc cref="EndpointDefaults.ListNewPorts"/>
+    public IReadOnlyList<PublishedPort> NewPorts { get; init; } = [];
 
     /// <inheritdoc cref="PreparedStackDeployment.Notes"/>
     public IReadOnlyList<WarningGroup> Notes { get; init; } = [];

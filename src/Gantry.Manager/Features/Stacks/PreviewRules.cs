@@ -1,3 +1,6 @@
+using System.Security.Cryptography;
+using System.Text;
+using Gantry.Model.Ingress;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
@@ -33,8 +36,23 @@ internal static class PreviewRules
         }
     }
 
+    /// <summary>A value that production stores, such as a password, must not be blank in its preview.</summary>
+    /// <param name="ofParent">The names of the variables that the parent stores.</param>
+    /// <param name="unset">The variables that the preview uses without a default, and lacks.</param>
+    public static IEnumerable<string> FindMissingVariables(
+        StackPreview preview,
+        IEnumerable<string> ofParent,
+        IEnumerable<string> unset
+    ) =>
+        unset
+            .Intersect(ofParent)
+            .Select(name =>
+                $"The variable {name} would be blank, because only {preview.Parent} has a value. Give its previews one: gantry env set -p {preview.Parent} --previews {name}"
+            );
+
     /// <summary>Returns the stack as a preview runs it: it reserves nothing, gives way to other stacks, and has no copies of its data.</summary>
-    public static StackSpec Confine(StackSpec stack) =>
+    /// <param name="password">For the routes without a login of their own; null or empty for none.</param>
+    public static StackSpec Confine(StackSpec stack, string? password) =>
         stack with
         {
             Services =
@@ -43,12 +61,25 @@ internal static class PreviewRules
                     service with
                     {
                         Container = Confine(service.Container),
+                        Ingress = [.. service.Ingress.Select(route => Protect(route, password))],
                         Backup = null,
                         Standby = null,
                     }
                 ),
             ],
         };
+
+    private static IngressRoute Protect(IngressRoute route, string? password)
+    {
+        if (string.IsNullOrEmpty(password) || route.NeedsPassword() || route.ForwardAuth is not null)
+            return route;
+
+        // A salt would change the route at each deploy. A generated password is too long to be found by its hash.
+#pragma warning disable CA5350
+        var hash = Convert.ToBase64String(SHA1.HashData(Encoding.UTF8.GetBytes(password)));
+#pragma warning restore CA5350
+        return route with { BasicAuthUsers = [$"{StackPreview.UserName}:{{SHA}}{hash}"] };
+    }
 
     // The engine also accepts the beginning of an ID.
     private static bool IsImageId(string image) =>

@@ -10,6 +10,7 @@ internal static class StacksFeature
     public static IServiceCollection AddStacks(this IServiceCollection services) =>
         services
             .AddSingleton<DeployReader>()
+            .AddSingleton<HeldPortCheck>()
             .AddSingleton<DeployResolver>()
             .AddSingleton<DeployCommitter>()
             .AddSingleton<DeployStackOperation>()

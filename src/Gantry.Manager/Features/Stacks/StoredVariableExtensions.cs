@@ -4,6 +4,7 @@ using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
+using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Stacks;
@@ -74,6 +75,25 @@ internal static class StoredVariableExtensions
             $"{context.Actor} changed these variables of {(forPreviews ? "the previews of " : "")}stack {stack}: {string.Join(", ", changed)}.",
             stack
         );
+    }
+
+    /// <summary>Makes the previews of a stack deploy their commits again, after a change of what they share.</summary>
+    public static void RereadPreviews(this ChangeContext context, string parent)
+    {
+        var state = context.Tx.State;
+        foreach (
+            var source in state
+                .GetPreviews(parent)
+                .Select(preview => state.FindByName<GitSource>(preview.Name))
+                .OfType<GitSource>()
+                .ToList()
+        )
+            context.Tx.Put(
+                source.RequestReread(context.Now) with
+                {
+                    Input = source.Input is { } input ? input with { Hash = "" } : null,
+                }
+            );
     }
 
     /// <returns>The sorted names whose values differ, or that only one side has.</returns>

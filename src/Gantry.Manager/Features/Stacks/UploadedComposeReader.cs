@@ -21,7 +21,8 @@ internal static class UploadedComposeReader
                 Group(accepted.Warnings, ProblemSeverity.Warning),
                 Group(accepted.Warnings, ProblemSeverity.Notice),
                 whole.Variables,
-                BundleFileClassifier.GetReferencedFiles(accepted.Stack, whole, yamlCache)
+                BundleFileClassifier.GetReferencedFiles(accepted.Stack, whole, yamlCache),
+                accepted.BlankVariables
             ),
             ComposeReadResult.ValidationFailure failure => ToInvalidOutcome(failure.Problems, bundle),
             var other => throw new InvalidOperationException(

@@ -40,6 +40,7 @@ internal static class ServedRouteSelector
                             Hosts = route.Hosts,
                             Paths = route.Paths,
                             Tls = route.Tls,
+                            IsTlsDefault = route.IsTlsDefault,
                         }
                     );
             }

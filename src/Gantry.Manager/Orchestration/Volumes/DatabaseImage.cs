@@ -55,6 +55,9 @@ internal sealed record DatabaseImage(string[] Names, string[] Folders)
         return All.Any(database => database.IsServer(container) || database.HasFolderBelow(mount.Target));
     }
 
+    /// <summary>Whether the container runs the server of any of these databases.</summary>
+    public static bool IsAnyServer(ContainerSpec container) => All.Any(database => database.IsServer(container));
+
     /// <summary>Returns the last part of the image's repository, such as <c>postgres</c>.</summary>
     public static string GetName(ContainerSpec container) =>
         ImageReferenceParser.GetRepository(container.Image).Split('/')[^1];

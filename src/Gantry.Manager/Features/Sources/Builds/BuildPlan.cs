@@ -28,11 +28,21 @@ internal sealed record BuildPlan(IReadOnlyDictionary<string, PlannedImage> BySer
     public IEnumerable<PlannedImage> Missing => Images.Where(image => image.Manifest is null);
 
     /// <param name="folder">The project folder.</param>
-    /// <param name="root">The folder of the checkout.</param>
     /// <exception cref="ApiProblemException">A <c>build</c> section is refused.</exception>
-    public static BuildPlan Create(Snapshot state, StackSpec stack, string folder, string root, CancellationToken ct)
+    public static BuildPlan Create(
+        Snapshot state,
+        StackSpec stack,
+        string folder,
+        CommitCheckout checkout,
+        CancellationToken ct
+    )
     {
-        var built = stack.Services.Where(IsBuilt).ToList();
+        var root = checkout.Root;
+        var built = stack
+            .Services.Where(service =>
+                IsBuilt(service) || NamesParentImage(state, stack.Name, service, checkout.Commit.Id)
+            )
+            .ToList();
         var ordered = BuildOrder.List(stack.Services, built.Select(service => service.Name));
         ThrowIfRefused(stack.Name, ordered, new BuildSectionChecks(folder, root));
 
@@ -50,7 +60,7 @@ internal sealed record BuildPlan(IReadOnlyDictionary<string, PlannedImage> BySer
         Dictionary<string, PlannedImage> images = [];
         foreach (var service in stack.Services.OrderBy(PreDeployJob.Matches))
         {
-            var owner = IsBuilt(service)
+            var owner = built.Contains(service)
                 ? service
                 : built.Find(other => ImageReferenceParser.AreSame(other.Container.Image, service.Container.Image));
             if (owner is not null)
@@ -107,6 +117,15 @@ internal sealed record BuildPlan(IReadOnlyDictionary<string, PlannedImage> BySer
 
     private static bool IsBuilt(ServiceSpec service) =>
         service is { Build.IsOnlySource: true } or { Build: not null, Container.PullPolicy: PullPolicy.Build };
+
+    // The tag that production runs, such as latest, does not have the code of a branch. One that names the commit has.
+    private static bool NamesParentImage(Snapshot state, string stack, ServiceSpec service, string commit) =>
+        service.Build is not null
+        && state.FindStack(stack)?.Preview is { } preview
+        && !service.Container.Image.Contains(commit, StringComparison.Ordinal)
+        && state
+            .GetServices(preview.Parent)
+            .Any(other => ImageReferenceParser.AreSame(other.FileSpec.Container.Image, service.Container.Image));
 
     private static void ThrowIfRefused(string stack, List<ServiceSpec> services, BuildSectionChecks checks)
     {

@@ -1,11 +1,14 @@
+using System.Text;
 using Gantry.Compose;
 using Gantry.Compose.Reading;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
@@ -13,10 +16,11 @@ using Gantry.Model.Stacks;
 namespace Gantry.Manager.Features.Sources.Previews;
 
 /// <summary>Checks a change of the preview settings, and says what it means. Each method throws <see cref="ApiProblemException"/> if it refuses.</summary>
-internal sealed class PreviewSetup(StateStore store, CommitReader reader)
+internal sealed class PreviewSetup(StateStore store, DataKeyCipher cipher, CommitReader reader)
 {
     private const int MaxLimit = 50;
     private const int MaxTextLength = 180;
+    private const int PasswordLength = 20;
 
     /// <returns>Null if previews are off.</returns>
     public static PreviewSettings? Apply(PreviewSettings? current, UpdateSourceRequest update)
@@ -36,22 +40,82 @@ internal sealed class PreviewSetup(StateStore store, CommitReader reader)
 
     /// <param name="previous">Null if the stack follows no repository yet.</param>
     /// <param name="source">With the new settings.</param>
+    /// <param name="namesPattern">Whether the request turns previews on, even if they are.</param>
     public async Task<PreviewChange> PrepareAsync(
         GitSource? previous,
+        GitSource source,
+        bool namesPattern,
+        RequestContext call,
+        CancellationToken ct
+    )
+    {
+        var before = previous?.Settings.Previews;
+        var accepted = PreviewEnvFiles.Select(call.AcceptedDangers);
+        var begins = source.AcceptedEnvFiles is null && (before is null || namesPattern || accepted.Count > 0);
+        if (source.Settings.Previews is null || !(begins || accepted.Count > 0))
+            return await CompareAsync(before, source, call.Caller, ct);
+
+        ThrowUnlessOperator(call.Caller);
+        source = source with { AcceptedEnvFiles = [.. accepted.Union(source.AcceptedEnvFiles ?? [])] };
+        var change = await CompareAsync(before, source, call.Caller, ct);
+        return change with
+        {
+            AcceptedEnvFiles = source.AcceptedEnvFiles,
+            Password = begins ? Encoding.ASCII.GetString(SecretGenerator.Generate(PasswordLength)) : null,
+            Warnings = begins ? [.. change.Warnings, DescribePassword(source.Stack)] : change.Warnings,
+        };
+    }
+
+    /// <summary>Stores the change in a transaction. Pure.</summary>
+    /// <param name="source">With the new settings; null is passed on.</param>
+    /// <returns>The source to store.</returns>
+    public GitSource? Commit(ChangeContext context, PreviewChange change, GitSource? source)
+    {
+        if (source is null)
+            return null;
+        if (source.Settings.Previews is null)
+            return source with { SeenBranches = null, PreviewProblem = null, AcceptedEnvFiles = null };
+
+        if (change.Password is { } password)
+        {
+            var variables = cipher.OpenVariables(context.Tx.State, StackPreview.GetEnvironmentName(source.Stack));
+            variables.TryAdd(StackPreview.PasswordVariable, password);
+            context.StoreVariables(cipher, source.Stack, variables, forPreviews: true);
+        }
+
+        if (change.AcceptedEnvFiles is not null)
+            context.RereadPreviews(source.Stack);
+        return source with
+        {
+            SeenBranches = change.SeenBranches ?? source.SeenBranches,
+            AcceptedEnvFiles = change.AcceptedEnvFiles ?? source.AcceptedEnvFiles,
+        };
+    }
+
+    private static void ThrowUnlessOperator(Caller caller)
+    {
+        if (caller.Access < AccessLevel.Operate)
+            throw ApiProblemFactory.CreateForbidden("Only an operator can turn previews on, or change their settings.");
+    }
+
+    private static string DescribePassword(string stack) =>
+        $"Previews ask for the name '{StackPreview.UserName}' and the password in {StackPreview.PasswordVariable}. To see it: gantry env ls -p {stack} --previews";
+
+    private async Task<PreviewChange> CompareAsync(
+        PreviewSettings? before,
         GitSource source,
         Caller caller,
         CancellationToken ct
     )
     {
-        var (before, after) = (previous?.Settings.Previews, source.Settings.Previews);
+        var after = source.Settings.Previews;
         if (after is null)
             return new(SeenBranches: null, DescribeRemoval(source.Stack, isKept: _ => false));
         if (after == before)
             return new(SeenBranches: null, []);
 
-        if (caller.Access < AccessLevel.Operate)
-            throw ApiProblemFactory.CreateForbidden("Only an operator can turn previews on, or change their settings.");
-        if (Validate(after) is { } problem)
+        ThrowUnlessOperator(caller);
+        if ((Validate(after) ?? FindOverlap(after.Domain)) is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
         if (after.Branches == before?.Branches)
             return new(SeenBranches: null, [.. FindCertificateWarning(after)]);
@@ -94,6 +158,15 @@ internal sealed class PreviewSetup(StateStore store, CommitReader reader)
             && text.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-');
     }
 
+    // That route would answer at the host of each preview that is refused, starting or deleted.
+    private string? FindOverlap(string domain) =>
+        store.Current.Services.FirstOrDefault(service =>
+            !service.IsRemoved && service.Spec.Ingress.Any(route => route.Hosts.Contains($"*.{domain}"))
+        )
+            is { } owner
+            ? $"{owner.FullName} has a route for *.{domain}, and would answer at the hosts of the previews. Choose another domain, such as preview.{domain}."
+            : null;
+
     private static string[] DescribeRules(string stack, PreviewSettings settings) =>
         [
             $"From its next push, each branch that matches '{settings.Branches}' gets a preview of {stack} below {settings.Domain}. Whoever can push such a branch runs code in the cluster, also on its builder.",
@@ -114,7 +187,7 @@ internal sealed class PreviewSetup(StateStore store, CommitReader reader)
     private IEnumerable<string> FindCertificateWarning(PreviewSettings settings)
     {
         if (RequiredIngressCertificateFinder.FindDnsProvider(store.Current, $"*.{settings.Domain}") is null)
-            yield return $"With 'tls: auto', each preview gets its own certificate, of which Let's Encrypt issues 50 a week for a domain. With a DNS provider for {settings.Domain}, they share one.";
+            yield return $"With a public name, each preview gets its own certificate, of which Let's Encrypt issues 50 a week for a domain. With a DNS provider for {settings.Domain}, they share one.";
     }
 
     /// <summary>Reads the followed commit as a preview would.</summary>
@@ -129,15 +202,17 @@ internal sealed class PreviewSetup(StateStore store, CommitReader reader)
         try
         {
             var files = await reader.GatherAsync(source, checkout, preview, ct);
-            return [.. DescribeInputs(parent.Stack, files), .. FindRefusals(preview, files).Select(DescribeRefusal)];
+            return
+            [
+                .. DescribeInputs(parent.Stack, files),
+                .. FindRefusals(preview, files)
+                    .Concat(PreviewEnvFiles.FindProblems(parent, files))
+                    .Select(DescribeRefusal),
+            ];
         }
         catch (ApiProblemException ex)
         {
-            return
-            [
-                DescribeRefusal(ex.Message),
-                "Previews get all files of the repository, such as a tracked .env with the address of a database.",
-            ];
+            return [DescribeRefusal(ex.Message)];
         }
 
         static string DescribeRefusal(string reason) => $"With the present files, a preview would be refused: {reason}";
@@ -146,9 +221,7 @@ internal sealed class PreviewSetup(StateStore store, CommitReader reader)
     private static IEnumerable<string> DescribeInputs(string parent, CommitFiles files)
     {
         var bundle = files.Gathered.Bundle;
-        var variables = bundle
-            .Variables.Keys.Except([CommitInputHasher.CommitVariable, .. files.StoredVariables.Keys])
-            .ToList();
+        var variables = files.ListDotenvVariables();
         var configs = files.Stack?.Configs.Select(config => config.File) ?? [];
         List<string> inputs =
         [
@@ -178,6 +251,14 @@ internal sealed class PreviewSetup(StateStore store, CommitReader reader)
         return
         [
             .. PreviewRules.FindProblems(preview, stack),
+            .. PreviewRules.FindMissingVariables(
+                preview,
+                cipher.OpenVariables(store.Current, preview.Parent).Keys,
+                files.ListUnsetVariables()
+            ),
+            .. from secret in stack.Secrets
+            where secret.IsStored && secret.GeneratedLength is null
+            select $"Only {preview.Parent} has a value for the secret {secret.Name[(stack.Name.Length + 1)..]}. In {StackPreview.FileName}, replace it with one that has 'generate'.",
             .. caller.CheckDeploy(store.Current, stack) is { } forbidden ? [forbidden.Reason] : (string[])[],
         ];
     }
@@ -187,12 +268,9 @@ internal sealed class PreviewSetup(StateStore store, CommitReader reader)
 /// <param name="SeenBranches">The branches that wait for their next push; null unless the pattern is new.</param>
 internal sealed record PreviewChange(IReadOnlyDictionary<string, string>? SeenBranches, IReadOnlyList<string> Warnings)
 {
-    /// <param name="source">With the new settings; null is passed on.</param>
-    public GitSource? ApplyTo(GitSource? source) =>
-        source switch
-        {
-            null => null,
-            { Settings.Previews: null } => source with { SeenBranches = null, PreviewProblem = null },
-            _ => source with { SeenBranches = SeenBranches ?? source.SeenBranches },
-        };
+    /// <summary>See <see cref="GitSource.AcceptedEnvFiles"/>. Null keeps them.</summary>
+    public IReadOnlyList<string>? AcceptedEnvFiles { get; init; }
+
+    /// <summary>For previews that have none yet; null if they need none.</summary>
+    public string? Password { get; init; }
 }

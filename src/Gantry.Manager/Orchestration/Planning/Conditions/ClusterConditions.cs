@@ -30,6 +30,7 @@ internal static class ClusterConditions
                 .Services.OrderBy(service => service.FullName, StringComparer.Ordinal)
                 .SelectMany(service => ServiceConditions.Derive(state, service)),
             .. PlacementConditions.Derive(state, seen.Now),
+            .. ExposureConditions.Derive(state),
             .. SourceConditions.Derive(state),
             .. BackupConditions.Derive(state, seen.Now),
             .. CertificateConditions.Derive(state, seen.Now),

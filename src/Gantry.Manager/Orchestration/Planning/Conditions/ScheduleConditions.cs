@@ -14,7 +14,7 @@ internal static class ScheduleConditions
 
     public static Condition? Find(Snapshot state, Service job)
     {
-        if (job is not { FileSpec.Cron: { } cron, IsCronSuspended: false, IsStopped: false })
+        if (job is not { FileSpec.Cron: { } cron, IsStopped: false } || job.IgnoresSchedule())
             return null;
         var runs = state.GetRuns(job.Id).ToList();
         return FindUnplacedTask(state, job)

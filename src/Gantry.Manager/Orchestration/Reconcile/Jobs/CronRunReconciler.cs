@@ -27,7 +27,7 @@ internal static class CronRunReconciler
         // which accepted the file had.
         if (context.IsPlan || CronSchedule.FromPolicy(cron) is not { } schedule)
             return;
-        if (service.IsCronSuspended)
+        if (service.IgnoresSchedule())
         {
             Restart(context, service, null);
             return;

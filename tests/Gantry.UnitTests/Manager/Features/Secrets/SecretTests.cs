@@ -124,7 +124,7 @@ public sealed class SecretTests
         foreach (var users in (string[])["ann:x", "ann:x", "ann:y"])
         {
             var compose =
-                "services: {web: {image: web:1, x-gantry: {ingress: {port: 80, basic_auth: users}}}}\nsecrets: {users: {environment: USERS}}";
+                "services: {web: {image: web:1, x-gantry: {ingress: {port: 80, basic_auth: users, tls: off}}}}\nsecrets: {users: {environment: USERS}}";
             var bundle = new Bundle(
                 [new BundleFile("compose.yaml", compose)],
                 [],
