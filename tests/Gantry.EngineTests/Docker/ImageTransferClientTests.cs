@@ -82,7 +82,10 @@ public sealed class ImageTransferClientTests(LocalEngine local) : IAsyncDisposab
             "WORKDIR /app",
             "ENTRYPOINT [\"sh\"]",
             "HEALTHCHECK --interval=5s CMD true",
-            "STOPSIGNAL SIGINT",
+            // Engine 20.10 cannot import one.
+            .. Environment.GetEnvironmentVariable("GANTRY_TEST_ENGINE") == "bookworm"
+                ? []
+                : (string[])["STOPSIGNAL SIGINT"],
         ];
         await Images.ImportAsync(new MemoryStream(CreateSmallLayer()), _owner.Stack, "v1", settings, Ct);
         var image = await Images.InspectAsync($"{_owner.Stack}:v1", Ct);

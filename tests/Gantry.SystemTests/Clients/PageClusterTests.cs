@@ -86,7 +86,7 @@ public sealed class PageClusterTests : PageTest
         await Button("Save route").ClickAsync();
         await GoneAsync(Button("Save route"));
         await Button("Edit alone.test/api").ClickAsync();
-        await Page.GetByLabel("TLS: off").FillAsync("internal");
+        await Page.GetByLabel("TLS: auto").FillAsync("internal");
         await Button("Save route").ClickAsync();
         await Browser.RowAsync("alone.test/api", "internal");
         await Button("Remove alone.test/api").ClickAsync();

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Gantry.Model.Deployments;
 using Gantry.SystemTests.Testing;
+using Gantry.Testing;
 
 namespace Gantry.SystemTests.Tasks;
 
@@ -84,16 +85,14 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("taken");
-        using var foreign = new TcpListener(IPAddress.Loopback, 0);
-        foreign.Start();
-        var port = ((IPEndPoint)foreign.LocalEndpoint).Port;
-        var compose = Composes.Shell(
-            "mkdir -p /www && hostname > /www/index.html && exec httpd -f -p 80 -h /www",
-            "stop_signal: SIGKILL",
-            $"ports: [{{mode: host, target: 80, published: {port}, host_ip: 127.0.0.1}}]"
-        );
+        var port = Ports.FindFree();
 
-        var response = await _server.Api.DeployAsync(stack, compose, ct);
+        // A deploy that first publishes a held port is refused, so the process comes afterwards.
+        await _server.DeployAndWaitAsync(stack, FormatCompose(replicas: 0), ct);
+        using var foreign = new TcpListener(IPAddress.Loopback, port);
+        foreign.Start();
+
+        var response = await _server.Api.DeployAsync(stack, FormatCompose(replicas: 1), ct);
         var rejected = await _server.TaskAsync(stack, t => t.State == "failed", ct);
         foreign.Stop();
         await _server.WaitUntilAsync(
@@ -107,5 +106,13 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
 
         Assert.Contains($"{port}", rejected.Observed.Message, StringComparison.Ordinal);
         Assert.NotNull(response.DeploymentId);
+
+        string FormatCompose(int replicas) =>
+            Composes.Shell(
+                "mkdir -p /www && hostname > /www/index.html && exec httpd -f -p 80 -h /www",
+                "stop_signal: SIGKILL",
+                $"deploy: {{replicas: {replicas}}}",
+                $"ports: [{{mode: host, target: 80, published: {port}, host_ip: 127.0.0.1}}]"
+            );
     }
 }
