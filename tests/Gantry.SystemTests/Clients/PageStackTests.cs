@@ -221,7 +221,7 @@ public sealed class PageStackTests : PageTest
         await Browser.OpenAsync("stacks/shop?tab=domains");
         await Page.GetByLabel("Domain", new() { Exact = true }).FillAsync("https://Shop.example.com/login");
         await Page.GetByLabel("Port in the container").FillAsync("8088");
-        await Page.GetByLabel("HTTPS").SelectOptionAsync("");
+        await Page.GetByLabel("HTTPS").SelectOptionAsync("off");
         await Button("Review").ClickAsync();
         await Dialog.GetByText("A route needs the port in the container: 8000").WaitForAsync();
         await ConfirmAsync("Deploy");
