@@ -39,6 +39,8 @@ Benchmark[] all =
     UpdateLossBesideSwarm.Benchmark,
     VolumeMoveSpeed.Benchmark,
     BackupSpeed.Benchmark,
+    RecoverySpeed.Load,
+    RecoverySpeed.Recovery,
     DatabaseUpdateSpeed.Benchmark,
     DatabaseUpgradeSpeed.Benchmark,
     StandbyRepairCost.Benchmark,

@@ -309,6 +309,7 @@ public abstract record NodeCommand
         : VolumeCommand<IReadOnlyList<string>>;
 
     /// <summary>Makes a snapshot of each volume. Returns a warning, or null.</summary>
+    /// <param name="Names">The names of volumes, and the paths of host folders.</param>
     /// <param name="Parents">The last good snapshot of each volume that has one.</param>
     /// <param name="Options">For <c>restic backup</c>: the time and the tags.</param>
     /// <param name="MaxPause">As for <see cref="SendVolumes"/>.</param>
@@ -323,6 +324,12 @@ public abstract record NodeCommand
     {
         /// <summary>The <see cref="HoldSnapshot"/> whose copies are saved in place of the volumes; null for none.</summary>
         public int? Snapshot { get; init; }
+
+        /// <summary>Fails if the volumes cannot be copied, instead of pausing their containers for an upload.</summary>
+        public bool AvoidsLongPause { get; init; }
+
+        /// <summary>Nothing is saved if the volumes are larger, because the storage has no room for them. Null: no limit.</summary>
+        public long? MaxBytes { get; init; }
     }
 
     /// <summary>

@@ -17,17 +17,20 @@ public sealed class RecoveryKey
 
     public static RecoveryKey Create() => new(RandomNumberGenerator.GetBytes(KeyBytes));
 
+    /// <returns>Null unless the text is that of <see cref="Export"/>.</returns>
+    public static RecoveryKey? TryParse(string text) =>
+        text.Trim().Split(Prefix) is ["", { Length: 2 * KeyBytes } digits] && digits.All(char.IsAsciiHexDigit)
+            ? new RecoveryKey(Convert.FromHexString(digits))
+            : null;
+
     /// <summary>Reads a file that contains the text of <see cref="Export"/>.</summary>
     /// <exception cref="BackupException">The file cannot be read, or contains something else.</exception>
     public static RecoveryKey ReadFile(string path)
     {
         try
         {
-            return
-                File.ReadAllText(path).Trim().Split(Prefix) is ["", { Length: 2 * KeyBytes } digits]
-                && digits.All(char.IsAsciiHexDigit)
-                ? new RecoveryKey(Convert.FromHexString(digits))
-                : throw new BackupException(
+            return TryParse(File.ReadAllText(path))
+                ?? throw new BackupException(
                     $"{path} does not contain a recovery key. A key is one line: {Prefix} and {2 * KeyBytes} hexadecimal digits."
                 );
         }

@@ -15,5 +15,8 @@ public sealed record RestoreSource(ClusterArchive Archive)
     /// <summary>Whether it becomes another cluster, beside the one that made it.</summary>
     public bool IsCopy { get; private init; }
 
+    /// <inheritdoc cref="Model.Settings.ClusterRestore.RecoversData"/>
+    public bool RecoversData { get; init; }
+
     public RestoreSource AsCopy() => this with { IsCopy = true, Identity = $"copy-{Identity}" };
 }

@@ -1,5 +1,6 @@
 using System.Runtime.Versioning;
 using Gantry.Host.Files;
+using Gantry.Model.Nodes;
 
 namespace Gantry.Backup.Storage;
 
@@ -10,14 +11,18 @@ public sealed class FolderBackupStorage(string root) : IBackupStorage
     private const string PartialFile = ".partial";
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    private double ReserveShare { get; init; } = 1;
+    private DiskBudget Budget { get; init; } = DiskBudget.Background;
 
     /// <summary>Returns the storage in a manager's data directory.</summary>
     public static FolderBackupStorage FromDataDirectory(string dataDirectory) =>
         new(Path.Combine(dataDirectory, "backups"));
 
     /// <summary>Returns the same folder for backups that must still fit when the others have filled the disk.</summary>
-    public FolderBackupStorage WithSmallReserve() => new(root) { ReserveShare = 0.25 };
+    public FolderBackupStorage WithSmallReserve() => new(root) { Budget = DiskBudget.State };
+
+    /// <summary>Returns how many bytes may still be written.</summary>
+    public long GetRoom() =>
+        Budget.GetRoom(new DriveInfo(Directory.Exists(root) ? root : Path.GetDirectoryName(root)!));
 
     /// <summary>Deletes the files of writes that a crash has interrupted. No backup may be in progress.</summary>
     public void RemovePartialFiles()
@@ -55,7 +60,7 @@ public sealed class FolderBackupStorage(string root) : IBackupStorage
                         BufferSize = 0,
                     }
                 );
-                await write(new DiskReserveStream(file, new DriveInfo(folder), ReserveShare));
+                await write(new DiskReserveStream(file, new DriveInfo(folder), Budget));
                 RandomAccess.FlushToDisk(file.SafeFileHandle);
                 DurableFile.Move(partial, location);
             }

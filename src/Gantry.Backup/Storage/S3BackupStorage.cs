@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using Amazon.Runtime;
 using Amazon.S3;
@@ -75,6 +76,31 @@ public sealed class S3BackupStorage : IBackupStorage, IDisposable
 
     public async Task<Stream> OpenAsync(string path, CancellationToken ct) =>
         (await TranslateErrorsAsync(path, _s3.GetObjectAsync(_bucket, GetKey(path), ct))).ResponseStream;
+
+    /// <param name="range">The value of an HTTP Range header; null for the whole object.</param>
+    /// <returns>With the value of the Content-Range header, if it is a part. Null if there is no such object.</returns>
+    public async Task<(Stream Content, long Bytes, string? Range)?> FindPartAsync(
+        string path,
+        string? range,
+        CancellationToken ct
+    )
+    {
+        var request = new GetObjectRequest
+        {
+            BucketName = _bucket,
+            Key = GetKey(path),
+            ByteRange = range is null ? null : new ByteRange(range),
+        };
+        try
+        {
+            var found = await TranslateErrorsAsync(path, _s3.GetObjectAsync(request, ct));
+            return (found.ResponseStream, found.ContentLength, found.ContentRange);
+        }
+        catch (BackupException ex) when (ex.InnerException is AmazonS3Exception { StatusCode: HttpStatusCode.NotFound })
+        {
+            return null;
+        }
+    }
 
     public Task<IReadOnlyList<StoredBackup>> ListAsync(string folder, CancellationToken ct) =>
         ListAsync(

@@ -32,6 +32,12 @@ internal sealed record RemoteScript(string Name, string Step, bool NeedsRoot)
     );
     public static readonly RemoteScript PutSettings = new("put-settings.sh", "save the settings", NeedsRoot: true);
     public static readonly RemoteScript StartServer = new("start-server.sh", "start the server", NeedsRoot: true);
+    public static readonly RemoteScript RestoreServer = new(
+        "restore-server.sh",
+        "restore the cluster",
+        NeedsRoot: true
+    );
+    public static readonly RemoteScript CreateToken = new("create-token.sh", "create a credential", NeedsRoot: true);
     public static readonly RemoteScript AwaitJoin = new("await-join.sh", "join the cluster", NeedsRoot: true);
 
     /// <summary>Reads a file that is embedded in the binary: a script or the systemd unit.</summary>

@@ -1,3 +1,4 @@
+using Gantry.Model.Nodes;
 using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Host.Files;
@@ -8,9 +9,6 @@ namespace Gantry.Host.Files;
 /// </summary>
 public sealed class SpoolFile : IDisposable
 {
-    /// <summary>The file is short-lived, so it may use most of the reserve.</summary>
-    private const double ReserveShare = 0.25;
-
     private const int BufferBytes = 1 << 18;
 
     private readonly FileStream _stream;
@@ -43,7 +41,7 @@ public sealed class SpoolFile : IDisposable
     {
         var entersNextBlock = Length / BufferBytes != (Length + bytes.Length) / BufferBytes;
         if (entersNextBlock)
-            DiskReserve.ThrowIfUsedUp(_disk, bytes.Length, ReserveShare);
+            DiskBudget.State.ThrowIfExceeded(_disk, bytes.Length);
         RandomAccess.Write(_file, bytes, Length);
         Length += bytes.Length;
     }

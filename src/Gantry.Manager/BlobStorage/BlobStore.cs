@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Gantry.Host.Files;
 using Gantry.Model.Api;
 using Gantry.Model.Images;
+using Gantry.Model.Nodes;
 using Gantry.Model.Threading;
 
 namespace Gantry.Manager.BlobStorage;
@@ -101,8 +102,8 @@ internal sealed class BlobStore(string dataDirectory, TimeProvider time)
     }
 
     /// <summary>Begins a blob. Disposing the writer before its commit leaves nothing behind.</summary>
-    public BlobWriter CreateWriter() =>
-        new(this, Path.Combine(CreateDraftFolder(), $"{Interlocked.Increment(ref _lastDraft)}"), time);
+    public BlobWriter CreateWriter(DiskBudget budget) =>
+        new(this, Path.Combine(CreateDraftFolder(), $"{Interlocked.Increment(ref _lastDraft)}"), budget, time);
 
     /// <returns>The folder for what is being uploaded.</returns>
     public string CreateDraftFolder()
@@ -115,7 +116,7 @@ internal sealed class BlobStore(string dataDirectory, TimeProvider time)
     /// <exception cref="RegistryException">The content has another digest, or the disk is full.</exception>
     public async Task CopyAsync(string digest, Stream content, CancellationToken ct)
     {
-        using var writer = CreateWriter();
+        using var writer = CreateWriter(DiskBudget.Deploy);
         await writer.AppendAsync(content, limitBytes: 0, ct);
         await writer.CommitAsync(digest);
     }
@@ -144,13 +145,12 @@ internal sealed class BlobStore(string dataDirectory, TimeProvider time)
     /// <summary>Counts bytes that a writer is about to write.</summary>
     /// <param name="limitBytes">The limit of <see cref="UsedBytes"/>; 0 for none.</param>
     /// <exception cref="RegistryException">They would exceed the limit, or leave too little space for the store.</exception>
-    internal void Reserve(int bytes, long limitBytes)
+    internal void Reserve(int bytes, long limitBytes, DiskBudget budget)
     {
         var disk = new DriveInfo(_drafts);
-        var reserve = DiskReserve.GetBytes(disk);
-        if (disk.AvailableFreeSpace - bytes < reserve)
+        if (bytes > budget.GetRoom(disk))
             throw CreateFullError(
-                $"less than {ByteSizeFormatter.Format(reserve)} would remain free on the manager's disk"
+                $"less than {ByteSizeFormatter.Format(budget.GetReserve(disk.TotalSize))} would remain free on the manager's disk"
             );
         if (AddUsedBytes(bytes) > limitBytes && limitBytes > 0)
         {

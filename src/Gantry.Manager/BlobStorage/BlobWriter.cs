@@ -1,12 +1,13 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using Gantry.Model.Nodes;
 using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Manager.BlobStorage;
 
 /// <summary>A blob while it is uploaded. Not thread-safe.</summary>
-internal sealed class BlobWriter(BlobStore store, string draft, TimeProvider time) : IDisposable
+internal sealed class BlobWriter(BlobStore store, string draft, DiskBudget budget, TimeProvider time) : IDisposable
 {
     /// <summary>The time in which a buffer must arrive. A client that has lost power never closes its connection.</summary>
     public static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(2);
@@ -98,7 +99,7 @@ internal sealed class BlobWriter(BlobStore store, string draft, TimeProvider tim
 
     private void Write(ReadOnlySpan<byte> bytes, long limitBytes)
     {
-        store.Reserve(bytes.Length, limitBytes);
+        store.Reserve(bytes.Length, limitBytes, budget);
         Length += bytes.Length;
         _hash.AppendData(bytes);
         try

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Gantry.Host.Processes;
+using Gantry.Model.Backups;
 using Gantry.Model.Ids;
 using Gantry.Model.Migrations;
 using Gantry.Model.Settings;
@@ -319,6 +320,7 @@ internal sealed partial class StateStore : IAsyncDisposable
     {
         var tx = Begin();
         tx.Put(new ClusterSettings(id, _time.GetUtcNow()));
+        tx.Put(new BackupSettings { IsNightlyByDefault = true });
         tx.Put(new StoredDataVersion(DataFormat.Current.Version));
         await CommitAsync(tx, ct);
     }

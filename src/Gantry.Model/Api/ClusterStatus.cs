@@ -55,6 +55,13 @@ public sealed record ClusterStatus(
         init => field = value ?? [];
     } = [];
 
+    /// <summary>The protections that the cluster lacks.</summary>
+    public IReadOnlyList<ClusterRisk> Risks
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+
     /// <summary>Says in one or two sentences how many managers the cluster can lose.</summary>
     public string DescribeTolerance()
     {

@@ -27,6 +27,7 @@ namespace Gantry.Model.Api;
 /// <param name="MeshMtu">The largest packet inside the WireGuard mesh, 1024 to 1420 bytes. Zero: only the paths limit it.</param>
 /// <param name="BuilderImage">The Docker-in-Docker image that runs builds. Empty restores the default.</param>
 /// <param name="BuildMemoryBytes">The memory limit of a build, at least 128 MiB. Zero: by the free memory of the builder.</param>
+/// <param name="AcceptRisks">The risks that the status no longer shows: <c>local-backups</c>, <c>no-alerts</c>.</param>
 public sealed record ClusterUpdateRequest(
     SchedulingStrategy? Strategy = null,
     string? AddressPool = null,
@@ -46,5 +47,6 @@ public sealed record ClusterUpdateRequest(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? SecretsOnDisk = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? MeshMtu = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? BuilderImage = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? BuildMemoryBytes = null
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? BuildMemoryBytes = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? AcceptRisks = null
 );

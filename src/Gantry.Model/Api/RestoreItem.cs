@@ -13,4 +13,10 @@ public sealed record RestoreItem(
 {
     /// <summary>The data directory was replaced by an earlier copy, such as a snapshot of its disk.</summary>
     public bool IsSetBack { get; init; }
+
+    /// <summary>Whether the manager has yet to get the images and the list of backups from S3.</summary>
+    public bool IsReadingStorage { get; init; }
+
+    /// <summary>Whether a confirmation removes containers, because they are not in the backup.</summary>
+    public bool RemovesContainers { get; init; }
 }

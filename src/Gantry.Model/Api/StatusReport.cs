@@ -7,7 +7,19 @@ namespace Gantry.Model.Api;
 /// <summary>What a user wants to know first about stacks.</summary>
 /// <param name="Stacks">Each is followed by its previews.</param>
 /// <param name="Conditions">What is wrong with these stacks, or with the cluster that they run on.</param>
-public sealed record StatusReport(IReadOnlyList<StackStatus> Stacks, IReadOnlyList<Condition> Conditions);
+public sealed record StatusReport(IReadOnlyList<StackStatus> Stacks, IReadOnlyList<Condition> Conditions)
+{
+    /// <summary>The protections that the cluster lacks. Empty for a caller who may see only some stacks.</summary>
+    public IReadOnlyList<ClusterRisk> Risks
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+
+    /// <summary>When the caller's own token expires, if that is soon; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? TokenExpiresAt { get; init; }
+}
 
 /// <summary>One stack of a <see cref="StatusReport"/>.</summary>
 /// <param name="State">See <see cref="StackItem"/>.</param>
@@ -30,6 +42,14 @@ public sealed record StackStatus(
     /// <summary>Null unless the stack is a preview.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StackPreview? Preview { get; init; }
+
+    /// <summary>When the next backup of one of its volumes is due; null if none is scheduled.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? NextBackupAt { get; init; }
+
+    /// <summary>The volumes and host folders that it writes to, and whose files no schedule saves. Null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? NotSaved { get; init; }
 }
 
 /// <summary>One service of a <see cref="StackStatus"/>. See <see cref="ServiceItem"/> for the members of the same names.</summary>

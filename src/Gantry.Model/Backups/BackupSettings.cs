@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Secrets;
 
 namespace Gantry.Model.Backups;
@@ -13,6 +14,7 @@ public sealed record BackupSettings(string? Schedule = null, int Keep = BackupSe
     public const string Name = "backups";
 
     public const string Off = "off";
+    public const string Nightly = "0 3 * * *";
     public const int DefaultKeep = 48;
 
     /// <summary>Null: backups stay on the manager.</summary>
@@ -21,8 +23,12 @@ public sealed record BackupSettings(string? Schedule = null, int Keep = BackupSe
     /// <summary>The <see cref="S3Credentials"/> as JSON, encrypted with the data key.</summary>
     public byte[]? SealedCredentials { get; init; }
 
-    /// <summary>When the volumes that no <c>x-gantry.backup</c> saves are backed up: a cron expression in UTC. Null: never.</summary>
+    /// <summary>When the volumes that no <c>x-gantry.backup</c> saves are backed up: a cron expression in UTC, or <see cref="Off"/>. Null if nobody has chosen.</summary>
     public string? VolumeSchedule { get; init; }
+
+    /// <summary>Whether volumes are backed up while nobody has chosen. Set when a cluster is created. See decision 0096.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsNightlyByDefault { get; init; }
 
     /// <summary>The limit for the upload of each volume backup. Null: none.</summary>
     public long? UploadBytesPerSecond { get; init; }
@@ -41,4 +47,13 @@ public sealed record BackupSettings(string? Schedule = null, int Keep = BackupSe
         {
             SealedCredentials = ciphertext,
         };
+
+    /// <summary>Whether the schedule of volumes is one that nobody has asked for, and so must not disturb.</summary>
+    public bool UsesDefault() => IsNightlyByDefault && VolumeSchedule is null;
+
+    /// <returns>When the volumes without a policy are backed up; null for never.</returns>
+    public string? GetVolumeSchedule() =>
+        UsesDefault() ? Nightly
+        : VolumeSchedule is Off ? null
+        : VolumeSchedule;
 }

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.Backups;
 
 /// <summary>The stored results of some recurring work on backups.</summary>
@@ -15,6 +17,10 @@ public sealed record BackupStatus(string Name)
 
     /// <summary>The value of <see cref="Requests"/> when the last attempt began.</summary>
     public int StartedRequests { get; init; }
+
+    /// <summary>Whether the last attempt was requested, and not scheduled.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WasRequested { get; init; }
 
     /// <summary>The value of <see cref="Requests"/> after the last request for a pinned backup.</summary>
     public int PinnedRequest { get; init; }

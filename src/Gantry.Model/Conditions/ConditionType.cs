@@ -5,6 +5,7 @@ public static class ConditionType
 {
     public const string BackupFailed = "backup_failed";
     public const string BackupShrunk = "backup_shrunk";
+    public const string BackupsOff = "backups_off";
     public const string BuildOutdated = "build_outdated";
     public const string CertificateExpiring = "certificate_expiring";
     public const string CertificateFailed = "certificate_failed";
@@ -12,6 +13,7 @@ public static class ConditionType
     public const string CommitRefused = "commit_refused";
     public const string CommitWaiting = "commit_waiting";
     public const string CrashLoop = "crash_loop";
+    public const string DataNotRestored = "data_not_restored";
     public const string DiskFilling = "disk_filling";
     public const string DiskStalled = "disk_stalled";
     public const string DiskUnwritable = "disk_unwritable";

@@ -91,6 +91,9 @@ public static class HostPaths
                 .OfType<string>()
                 .Concat(GetUnshared(spec));
 
+    /// <summary>Whether a name in a backup is the path of a host folder, and not that of a volume.</summary>
+    public static bool IsPath(string name) => name.StartsWith('/');
+
     /// <summary>Whether two paths are equal, or one is below the other.</summary>
     public static bool Overlap(string one, string other) =>
         $"{one}/".StartsWith($"{other}/", StringComparison.Ordinal)

@@ -15,6 +15,10 @@ public sealed record VolumeBackupPolicy(
 
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromHours(4);
     public static readonly TimeSpan DefaultMaxPause = TimeSpan.FromMinutes(5);
+
+    /// <summary>The limit for a backup that nobody has asked for.</summary>
+    public static readonly TimeSpan ShortMaxPause = TimeSpan.FromSeconds(10);
+
     public static readonly TimeSpan LongestMaxPause = TimeSpan.FromDays(1);
 
     /// <summary>The policy of a service that has none. A service's own policy changes only what it names.</summary>

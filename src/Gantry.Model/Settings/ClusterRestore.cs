@@ -27,6 +27,10 @@ public sealed record ClusterRestore(string BackupChecksum, DateTimeOffset Backup
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsSetBack { get; init; }
 
+    /// <summary>Lost volumes are restored too, and their stacks wait for that. See decision 0096.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RecoversData { get; init; }
+
     /// <summary>The manager has yet to get the images, the project files and the list of backups from S3.</summary>
     public bool IsReadingStorage { get; init; }
 

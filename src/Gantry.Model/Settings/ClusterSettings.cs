@@ -81,6 +81,10 @@ public sealed record ClusterSettings(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsAdminTokenRevoked { get; init; }
 
+    /// <summary>The names of the <see cref="Conditions.ClusterRisk"/> objects that are no longer shown. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<string>? AcceptedRisks { get; init; }
+
     /// <summary>Null when no CA rotation is in progress.</summary>
     public CaRotation? CaRotation { get; init; }
 

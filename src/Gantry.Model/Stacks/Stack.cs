@@ -74,6 +74,10 @@ public sealed record Stack(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UpgradeBackup? UpgradeBackup { get; init; }
 
+    /// <summary>Set while a recovery of the cluster has yet to bring back its data; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PendingRestore? PendingRestore { get; init; }
+
     /// <summary>Null unless it is the preview of a branch. It never changes, except for the domain.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StackPreview? Preview { get; init; }

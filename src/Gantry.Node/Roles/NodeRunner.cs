@@ -31,6 +31,9 @@ internal sealed class NodeRunner(NodeRole command, ServerSettings settings, Node
     /// <summary>The key of <see cref="Backup"/>; null for the one in the data directory.</summary>
     public RecoveryKey? RecoveryKey { get; init; }
 
+    /// <summary>Returns after the restore of <see cref="Backup"/>, so that the init system can start the node.</summary>
+    public bool OnlyRestores { get; init; }
+
     /// <summary>The cluster's state if this node leads; otherwise null.</summary>
     public Snapshot? State => _router?.Term?.Store.Current;
 
@@ -73,7 +76,7 @@ internal sealed class NodeRunner(NodeRole command, ServerSettings settings, Node
         if (Backup is not null)
             await node.Restorer.RestoreAsync(Backup, RecoveryKey, ct);
         node.Restorer.ThrowIfIncomplete();
-        while (!ct.IsCancellationRequested)
+        while (!ct.IsCancellationRequested && !OnlyRestores)
         {
             if (IsManager(node))
                 await RunManagerAsync(node, ct);

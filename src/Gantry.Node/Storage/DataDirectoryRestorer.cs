@@ -97,6 +97,10 @@ internal sealed partial class DataDirectoryRestorer(
                 return;
             }
 
+            // A recovery is for a machine that has lost the cluster. It must not replace a store that is newer than the backup.
+            if (source.RecoversData && HasCluster(source.Archive.Manifest.ClusterId, existing))
+                return;
+
             using var workerLock = await WorkerSingleInstanceLock.AcquireAsync(dataDirectory, TimeSpan.Zero, time, ct);
             using var storeLock = DatabaseFile.Acquire(StorePath);
             var worker = new NodeCredentialsStore(dataDirectory).Read();
@@ -136,6 +140,10 @@ internal sealed partial class DataDirectoryRestorer(
             : (ServerSettings.StoreFile, existing?.Settings.Restore?.BackupChecksum);
         return checksum == identity && !File.Exists(MarkerPath) ? Path.Combine(dataDirectory, file) : null;
     }
+
+    private bool HasCluster(string id, Snapshot? existing) =>
+        !File.Exists(MarkerPath)
+        && id == (EtcdStoreMarker.Read(dataDirectory)?.ClusterId ?? existing?.Settings.ClusterId.ToString());
 
     private static bool IsExpected(Exception ex) =>
         ex
@@ -226,7 +234,12 @@ internal sealed partial class DataDirectoryRestorer(
         if (source.IsCopy)
             CopyTransitions.Separate(tx, keyFiles, IdGenerator.CreateSecure().CreateClusterId(), now);
         var node = worker?.Id ?? LocalNodeIdResolver.SelectForRestore(dataDirectory, NodeName, tx.State);
-        RestoreTransitions.Begin(tx, new ClusterRestore(source.Identity, manifest.CreatedAt), node, now);
+        RestoreTransitions.Begin(
+            tx,
+            new ClusterRestore(source.Identity, manifest.CreatedAt) { RecoversData = source.RecoversData },
+            node,
+            now
+        );
         var events = BackupContentMapper
             .ToEventRows(content)
             .Append(EventBatchRow.FromBatch(new EventBatch(tx.State.Revision.Number, tx.Events)));

@@ -1,3 +1,5 @@
+using Gantry.Model.Nodes;
+
 namespace Gantry.Worker.ContainerLogs;
 
 /// <summary>Limits the logs that a node keeps of removed containers. Sizes are those after compression.</summary>
@@ -6,7 +8,6 @@ internal sealed record LogRetention(TimeSpan MaxAge, long NodeBytes, long Servic
 {
     // Below the share at which images are removed and users are warned, so that logs go first.
     private const double FillingShare = 0.8;
-    private const double FullShare = 0.95;
 
     // Dropping the few lines of a crash would not help a disk that is filled by something else.
     private const double NegligibleShare = 0.001;
@@ -18,7 +19,7 @@ internal sealed record LogRetention(TimeSpan MaxAge, long NodeBytes, long Servic
     /// <summary>Returns how many bytes all kept logs may have on a disk.</summary>
     /// <param name="usedBytes">Includes <paramref name="keptBytes"/>.</param>
     public long GetBudget(long keptBytes, long usedBytes, long diskBytes) =>
-        usedBytes > diskBytes * FullShare
+        diskBytes - usedBytes < DiskBudget.Background.GetReserve(diskBytes)
             ? 0
             : Math.Min(
                 NodeBytes,

@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using System.Net.Sockets;
 using Gantry.Host.Files;
 using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
 using Gantry.Model.Threading;
 using Gantry.Wire;
 using Gantry.Worker.Commands;
@@ -153,7 +154,7 @@ internal sealed class TunnelCommands(IEngine engine, NodeTaskReconciler tasks, s
     // The engine locks a container while it copies, which stops its health checks. So it must not wait for a client.
     private async Task SpoolAsync(Stream archive, FileStream file, CancellationToken ct)
     {
-        await archive.CopyToAsync(new DiskReserveStream(file, new DriveInfo(workFolder), share: 1), ct);
+        await archive.CopyToAsync(new DiskReserveStream(file, new DriveInfo(workFolder), DiskBudget.Deploy), ct);
         file.Position = 0;
     }
 

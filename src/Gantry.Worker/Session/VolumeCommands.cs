@@ -67,7 +67,7 @@ internal sealed class VolumeCommands(TaskRunnerContext context, RepositoryConnec
         table.Add<InstallStandby, IReadOnlyList<string>>(
             (install, call) => standbys.InstallAsync(install, call.Aborted)
         );
-        var snapshots = new HeldSnapshots(context, time);
+        var snapshots = new HeldSnapshots(context, repositories.WorkFolder, time);
         table.AddStream<HoldSnapshot>(snapshots.HoldAsync);
         table.Add<BackUpVolumes, string?>((backUp, call) => BackUpAsync(backUp, snapshots, call));
         table.Add<RestoreVolumes, IReadOnlyList<string>>(RestoreAsync);

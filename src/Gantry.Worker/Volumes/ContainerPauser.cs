@@ -93,8 +93,9 @@ internal sealed class ContainerPauser(
     {
         if (_isClean)
             return;
-        foreach (var file in Directory.Exists(folder) ? new DirectoryInfo(folder).GetFiles() : [])
-            await _pauses.RunIfIdleAsync(file.Name, () => EndPauseAsync(file.Name, ct));
+        var files = Directory.Exists(folder) ? new DirectoryInfo(folder).GetFiles() : [];
+        foreach (var volume in files.Select(file => Uri.UnescapeDataString(file.Name)))
+            await _pauses.RunIfIdleAsync(volume, () => EndPauseAsync(volume, ct));
         _isClean = !Directory.Exists(folder) || Directory.GetFiles(folder) is [];
     }
 
@@ -181,7 +182,7 @@ internal sealed class ContainerPauser(
         File.Delete(GetPath(volume));
     }
 
-    private string GetPath(string volume) => Path.Combine(folder, volume);
+    private string GetPath(string volume) => Path.Combine(folder, Uri.EscapeDataString(volume));
 }
 
 /// <summary>A pause that is under way.</summary>

@@ -51,6 +51,9 @@ internal sealed class HostFolderInspector(string root, TimeProvider time)
             }
             : status;
 
+    /// <summary>Returns a path below the root folder of the machine.</summary>
+    public string GetPath(string path) => Path.Join(root, path);
+
     /// <summary>Tells what a path is, following links. Takes at most two seconds.</summary>
     public async Task<HostPathKind> ClassifyAsync(string path, CancellationToken ct)
     {

@@ -126,9 +126,12 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId, Co
         return FindProblem(found) is { } problem ? throw new InvalidDataException(problem) : found;
     }
 
-    /// <summary>Lists the running and paused containers that mount a volume.</summary>
+    /// <summary>Lists the running and paused containers that mount a volume, or can write to the host folder with this path.</summary>
     public async Task<IReadOnlyList<ContainerSummary>> ListRunningUsersAsync(string volume, CancellationToken ct) =>
-        await engine.Containers.FindRunningAsync(await ListUsersAsync(volume, ct), ct);
+        await engine.Containers.FindRunningAsync(
+            await (HostPaths.IsPath(volume) ? ListWritersAsync(volume, ct) : ListUsersAsync(volume, ct)),
+            ct
+        );
 
     /// <param name="allowsTasks">Ignores the containers that the manager can stop.</param>
     /// <exception cref="InvalidDataException">Running containers mount the volume.</exception>
@@ -363,6 +366,18 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId, Co
     /// <summary>Returns the containers that mount a volume, also those that have stopped.</summary>
     public Task<IReadOnlyList<ContainerSummary>> ListUsersAsync(string volume, CancellationToken ct) =>
         engine.Containers.ListAsync(EngineObjectFilter.None.With("volume", volume), all: true, ct);
+
+    // The engine's filter would also match the paths inside containers.
+    private async Task<IReadOnlyList<ContainerSummary>> ListWritersAsync(string path, CancellationToken ct)
+    {
+        var folder = Path.GetFullPath(path).TrimEnd('/');
+        var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
+        return [.. containers.Where(container => container.Mounts.Any(Writes))];
+
+        bool Writes(MountPoint mount) =>
+            mount is { Type: "bind", Writable: true, Source: [_, ..] source }
+            && UnixPath.Contains(folder, Path.GetFullPath(source));
+    }
 
     private bool IsEndedTask(ContainerSummary container) =>
         container.State == "exited" && container.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) == clusterId;

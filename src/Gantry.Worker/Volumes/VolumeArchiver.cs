@@ -200,7 +200,10 @@ internal sealed class VolumeArchiver(
         using var copies = new VolumeSnapshotSet(pauser, volumes.ClusterId, time);
         List<string> names = [.. found.Select(volume => volume.Name)];
         string? warning = null;
-        if (await pauser.HasWritersAsync(names, ct) && await copies.TryCreateAsync(found, limit, ct) is { } obstacle)
+        if (
+            await pauser.HasWritersAsync(names, ct)
+            && await copies.TryCreateAsync(names, [.. found.Select(VolumeFolder.FindPlain)], limit, ct) is { } obstacle
+        )
             warning =
                 $"The containers stay paused until the backup is stored, for at most {limit.TotalSeconds:0} s. {obstacle}";
         if (copies.Snapshots is [])

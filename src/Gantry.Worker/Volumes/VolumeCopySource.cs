@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Gantry.Host.Files;
 using Gantry.Host.Processes;
+using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
 using Gantry.Wire;
 using Gantry.Worker.Volumes.Files;
@@ -89,7 +90,7 @@ internal sealed class VolumeCopySource(
 
             using var folder = new ScratchFolder(workFolder);
             await using var file = File.Create(folder.DataPath);
-            var spool = new DiskReserveStream(file, new DriveInfo(folder.Path), share: 1);
+            var spool = new DiskReserveStream(file, new DriveInfo(folder.Path), DiskBudget.Deploy);
             await pauser.RunAsync(names, command.MaxPause, pause => WritePassAsync(spool, pause.Ended), ct);
             file.Position = 0;
             await file.CopyToAsync(blocks, ct);

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Gantry.Host.Files;
+using Gantry.Model.Ids;
 using Gantry.Model.Volumes;
 using Gantry.Wire;
 using Gantry.Worker.Docker.Wire;
@@ -8,7 +9,7 @@ using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.Volumes;
 
-/// <summary>The folder in which the engine keeps a volume of its <c>local</c> driver.</summary>
+/// <summary>The folder in which the engine keeps a volume of its <c>local</c> driver, or a host folder that a backup saves.</summary>
 /// <remarks>
 /// The generation is a file beside the volume's data. It is removed with the volume, containers do not see it, and
 /// unlike a label it can be changed, also on a volume that Gantry did not create.
@@ -20,41 +21,69 @@ internal sealed partial class VolumeFolder
     /// <summary>Where a worker that runs in a container finds the node's files.</summary>
     private static readonly string HostRoot = Environment.GetEnvironmentVariable("GANTRY_HOST_ROOT") ?? "";
 
-    private readonly string _name;
-    private readonly string _markerPath;
+    private VolumeFolder(string name, string dataPath, string parentPath) =>
+        (Name, DataPath, ParentPath) = (name, dataPath, parentPath);
 
-    private VolumeFolder(VolumeDetails volume, string dataPath)
-    {
-        (_name, DataPath) = (volume.Name, dataPath);
-        _markerPath = Path.Combine(Path.GetDirectoryName(dataPath) ?? "", MarkerName);
-        HasPlainData = volume.Options.Count == 0 && !RemappedRootRegex().IsMatch(dataPath);
-    }
+    public string Name { get; }
 
     public string DataPath { get; }
 
-    /// <summary>Contains <see cref="DataPath"/>. Containers do not see it, and it is removed with the volume.</summary>
-    public string ParentPath => Path.GetDirectoryName(DataPath)!;
+    /// <summary>
+    /// Has Gantry's files about the data, which containers do not see. That of a volume contains <see cref="DataPath"/>, and is
+    /// removed with it.
+    /// </summary>
+    public string ParentPath { get; }
+
+    public bool IsHostFolder { get; private init; }
 
     /// <summary>
     /// Whether <see cref="DataPath"/> has the files as containers see them. It does not if the engine mounts something
     /// there on demand, or shifts user IDs (<c>userns-remap</c>).
     /// </summary>
-    public bool HasPlainData { get; }
+    public bool HasPlainData { get; private init; }
+
+    private string MarkerPath => Path.Combine(ParentPath, MarkerName);
+
+    private bool IsRemapped => RemappedRootRegex().IsMatch(DataPath);
 
     /// <returns>Null if the volume has another driver, or this process cannot see the engine's folders.</returns>
     public static VolumeFolder? Find(VolumeDetails volume) =>
         volume is { Driver: "local", Mountpoint: { Length: > 0 } path }
         && Directory.Exists(Path.GetDirectoryName(HostRoot + path))
-            ? new VolumeFolder(volume, HostRoot + path)
+            ? new VolumeFolder(volume.Name, HostRoot + path, Path.GetDirectoryName(HostRoot + path)!)
+            {
+                HasPlainData = volume.Options.Count == 0 && !RemappedRootRegex().IsMatch(path),
+            }
+            : null;
+
+    /// <returns>Null unless its files can be accessed directly.</returns>
+    public static VolumeFolder? FindPlain(VolumeDetails volume) =>
+        Find(volume) is { HasPlainData: true } folder ? folder : null;
+
+    /// <param name="path">A path of the node.</param>
+    /// <param name="workFolder">Gets the temporary copy and the index, because the host folder's own parent is the user's.</param>
+    public static VolumeFolder ForHostFolder(string name, string path, string workFolder) =>
+        new(name, Locate(path), Path.Combine(workFolder, $"folder-{StableHash.ComputeSha256Hex(name)}"))
+        {
+            HasPlainData = true,
+            IsHostFolder = true,
+        };
+
+    /// <summary>Returns where this process finds a path of the node.</summary>
+    public static string Locate(string path) => HostRoot + path;
+
+    /// <returns>The host folder for which a volume is only another name; null if there is none, or its user IDs are shifted.</returns>
+    public static string? FindBoundPath(VolumeDetails volume) =>
+        Find(volume) is { IsRemapped: false }
+            ? new VolumeSpec(volume.Name) { Options = volume.Options }.GetBoundFolder()
             : null;
 
     /// <exception cref="InvalidDataException">The files of the volume cannot be accessed directly.</exception>
     public static VolumeFolder GetPlain(VolumeDetails volume) =>
-        Find(volume) is { HasPlainData: true } folder
-            ? folder
-            : throw new InvalidDataException(
-                $"Gantry cannot access the files of volume {volume.Name} directly: it has driver options, Docker uses userns-remap, or Docker's data directory is not visible to Gantry. Use 'gantry volume backup' and 'gantry volume restore --use' instead."
-            );
+        FindPlain(volume)
+        ?? throw new InvalidDataException(
+            $"Gantry cannot access the files of volume {volume.Name} directly: it has driver options, Docker uses userns-remap, or Docker's data directory is not visible to Gantry. Use 'gantry volume backup' and 'gantry volume restore --use' instead."
+        );
 
     /// <exception cref="IOException">The folder does not exist.</exception>
     public FolderHandle OpenData() => FolderHandle.Open(DataPath);
@@ -64,10 +93,10 @@ internal sealed partial class VolumeFolder
     {
         try
         {
-            return File.Exists(_markerPath)
-                ? JsonWithoutDefaults.Read<VolumeCopy>(File.ReadAllBytes(_markerPath)) with
+            return File.Exists(MarkerPath)
+                ? JsonWithoutDefaults.Read<VolumeCopy>(File.ReadAllBytes(MarkerPath)) with
                 {
-                    Name = _name,
+                    Name = Name,
                 }
                 : null;
         }
@@ -78,8 +107,7 @@ internal sealed partial class VolumeFolder
     }
 
     /// <inheritdoc cref="DurableFile.Write" path="/exception"/>
-    public void WriteMarker(VolumeCopy marker) =>
-        DurableFile.Write(_markerPath, JsonWithoutDefaults.WriteBytes(marker));
+    public void WriteMarker(VolumeCopy marker) => DurableFile.Write(MarkerPath, JsonWithoutDefaults.WriteBytes(marker));
 
     [GeneratedRegex(@"/\d+\.\d+/volumes/[^/]+/_data$")]
     private static partial Regex RemappedRootRegex();

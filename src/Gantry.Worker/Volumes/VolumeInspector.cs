@@ -3,6 +3,7 @@ using Gantry.Model.Volumes;
 using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
+using Gantry.Worker.Volumes.Backups;
 using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.Volumes;
@@ -34,7 +35,9 @@ internal static class VolumeInspector
     /// <inheritdoc cref="VolumeDiskUsage.HasFiles"/>
     public static bool HasFiles(string folder) =>
         Directory.Exists(folder)
-        && Directory.EnumerateFileSystemEntries(folder).Any(entry => Path.GetFileName(entry) != "lost+found");
+        && Directory
+            .EnumerateFileSystemEntries(folder)
+            .Any(entry => Path.GetFileName(entry) is not ("lost+found" or HostFolderInstaller.StagingName));
 
     /// <summary>Returns when a file near the top of a folder was last modified; null if there is none. It reads a bounded number of entries.</summary>
     public static DateTimeOffset? FindLastChange(string folder)
@@ -75,16 +78,17 @@ internal static class VolumeInspector
             : null;
 
     /// <summary>Blocks while it measures.</summary>
-    /// <param name="omits">Selects the files whose size does not count.</param>
-    public static VolumeDiskUsage Inspect(
-        VolumeDetails volume,
-        bool isMeasured,
-        CancellationToken ct,
-        Func<ScannedFile, bool>? omits = null
-    )
+    public static VolumeDiskUsage Inspect(VolumeDetails volume, bool isMeasured, CancellationToken ct)
     {
         if (!isMeasured || VolumeFolder.Find(volume) is not { HasPlainData: true } folder)
             return new VolumeDiskUsage(volume.Name, Bytes: -1, Containers: 0);
+        return Measure(folder, omits: null, ct);
+    }
+
+    /// <inheritdoc cref="Inspect"/>
+    /// <param name="omits">Selects the files whose size does not count.</param>
+    public static VolumeDiskUsage Measure(VolumeFolder folder, Func<ScannedFile, bool>? omits, CancellationToken ct)
+    {
         long bytes = 0,
             modifiedAt = 0;
         using var root = folder.OpenData();
@@ -103,7 +107,7 @@ internal static class VolumeInspector
             },
             ct
         );
-        return new VolumeDiskUsage(volume.Name, bytes, Containers: 0)
+        return new VolumeDiskUsage(folder.Name, bytes, Containers: 0)
         {
             ModifiedAt = DateTimeOffset.FromUnixTimeSeconds(modifiedAt),
         };

@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using Gantry.Host.Files;
 using Gantry.Host.Restic;
 using Gantry.Model.Api;
+using Gantry.Model.Nodes;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Volumes.Files;
@@ -20,9 +21,6 @@ internal sealed class VolumeSnapshot : IDisposable
     /// <summary>A volume that changes faster than it is copied never has a short pass.</summary>
     private const int MaxLivePasses = 3;
 
-    /// <summary>The containers go on writing for as long as the copy is uploaded.</summary>
-    private const long MaxHeadroomBytes = 10L << 30;
-
     private static readonly TimeSpan ShortPass = TimeSpan.FromSeconds(1);
 
     private readonly FolderHandle _source;
@@ -32,13 +30,15 @@ internal sealed class VolumeSnapshot : IDisposable
 
     private VolumeSnapshot(VolumeFolder volume, string path, BackupIndex saved, TimeProvider time)
     {
-        (Path, Saved, _source, _time) = (path, saved, volume.OpenData(), time);
+        (Original, Path, Saved, _source, _time) = (volume, path, saved, volume.OpenData(), time);
         Root = FolderHandle.Open(Directory.CreateDirectory($"{path}/{ResticClient.DataFolder}").FullName);
         (_sender, _receiver) = (
             new FolderSyncSender(_source, time) { Omits = saved.CanOmit },
             new FolderSyncReceiver(Root)
         );
     }
+
+    public VolumeFolder Original { get; }
 
     /// <summary>The folder that contains <see cref="Root"/>, under the name that it has in a volume.</summary>
     public string Path { get; }
@@ -53,15 +53,13 @@ internal sealed class VolumeSnapshot : IDisposable
     /// <param name="parent">restic's snapshot for <see cref="Saved"/>; null for a whole copy.</param>
     /// <exception cref="IOException">The disk has no room for the copy, or cannot hold one of the files.</exception>
     public static async Task<VolumeSnapshot> StartAsync(
-        VolumeDetails volume,
+        VolumeFolder folder,
         string? parent,
         string clusterId,
         TimeProvider time,
         CancellationToken ct
     )
     {
-        if (VolumeFolder.Find(volume) is not { HasPlainData: true } folder)
-            throw new IOException($"Only Docker can read the files of volume {volume.Name}.");
         var path = GetPath(folder, clusterId);
         var saved = await BlockingStream.RunAsync(
             Stream.Null,
@@ -69,7 +67,7 @@ internal sealed class VolumeSnapshot : IDisposable
             {
                 ScratchFolder.Delete(path);
                 var index = BackupIndex.Read(folder.ParentPath, parent);
-                ThrowIfNoRoom(volume, index, new DriveInfo(folder.DataPath), ct);
+                ThrowIfNoRoom(folder, index, new DriveInfo(folder.ParentPath), ct);
                 return index;
             },
             ct
@@ -135,11 +133,10 @@ internal sealed class VolumeSnapshot : IDisposable
     private static string GetPath(VolumeFolder volume, string clusterId) =>
         $"{volume.ParentPath}/gantry-snapshot.{clusterId}";
 
-    private static void ThrowIfNoRoom(VolumeDetails volume, BackupIndex saved, DriveInfo disk, CancellationToken ct)
+    private static void ThrowIfNoRoom(VolumeFolder volume, BackupIndex saved, DriveInfo disk, CancellationToken ct)
     {
         var required =
-            VolumeInspector.Inspect(volume, isMeasured: true, ct, saved.CanOmit).Bytes
-            + Math.Min(disk.TotalSize / 10, MaxHeadroomBytes);
+            VolumeInspector.Measure(volume, saved.CanOmit, ct).Bytes + DiskBudget.Background.GetReserve(disk.TotalSize);
         if (disk.AvailableFreeSpace is var free && free < required)
             throw new IOException(
                 $"A copy of volume {volume.Name} needs {ByteSizeFormatter.Format(required)} of free disk space, but there is only {ByteSizeFormatter.Format(free)}."
@@ -151,7 +148,7 @@ internal sealed class VolumeSnapshot : IDisposable
         using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var (pipe, token) = (new Pipe(BlockingStream.PipeOptions), stopCts.Token);
         var sending = BlockingStream.RunAsync(
-            new DiskReserveStream(pipe.Writer.AsStream(), new DriveInfo(Path), share: 1),
+            new DiskReserveStream(pipe.Writer.AsStream(), new DriveInfo(Path), DiskBudget.Background),
             changes => _sender.SendPass(new BinaryWriter(changes), isFinal, token),
             token
         );

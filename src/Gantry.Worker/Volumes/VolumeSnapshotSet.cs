@@ -15,31 +15,37 @@ internal sealed class VolumeSnapshotSet(ContainerPauser pauser, string clusterId
     public IReadOnlyList<VolumeSnapshot> Snapshots => _snapshots;
 
     /// <summary>Makes the copies. The caller must hold the transfer locks of the volumes.</summary>
+    /// <param name="volumes">One for each name: null if only Docker can read its files.</param>
     /// <param name="maxPause">Null pauses nothing, so the copies are not from one moment.</param>
     /// <returns>Why this node cannot hold copies of these volumes; null if they were made.</returns>
     /// <exception cref="InvalidDataException">The pause took too long, or did not hold.</exception>
     public async Task<string?> TryCreateAsync(
-        IReadOnlyList<VolumeDetails> volumes,
+        IReadOnlyList<string> names,
+        IReadOnlyList<VolumeFolder?> volumes,
         TimeSpan? maxPause,
         CancellationToken ct
     )
     {
-        if (await TryStartAsync(volumes, ct) is { } obstacle)
+        if (await TryStartAsync(names, volumes, ct) is { } obstacle)
             return obstacle;
-        await pauser.RunAsync([.. volumes.Select(volume => volume.Name)], maxPause, CompleteAsync, ct);
+        await pauser.RunAsync(names, maxPause, CompleteAsync, ct);
         return null;
     }
 
     /// <summary>The part of <see cref="TryCreateAsync"/> before the pause.</summary>
-    public async Task<string?> TryStartAsync(IReadOnlyList<VolumeDetails> volumes, CancellationToken ct)
+    public async Task<string?> TryStartAsync(
+        IReadOnlyList<string> names,
+        IReadOnlyList<VolumeFolder?> volumes,
+        CancellationToken ct
+    )
     {
         try
         {
-            foreach (var volume in volumes)
+            foreach (var (name, volume) in names.Zip(volumes))
                 _snapshots.Add(
                     await VolumeSnapshot.StartAsync(
-                        volume,
-                        Parents?.GetValueOrDefault(volume.Name),
+                        volume ?? throw new IOException($"Only Docker can read the files of volume {name}."),
+                        Parents?.GetValueOrDefault(name),
                         clusterId,
                         time,
                         ct

@@ -34,6 +34,7 @@ internal static class RunServerCommand
             Description =
                 "With --restore: start a separate cluster for a rehearsal. It only reads the backups of the original, and its stacks are stopped",
         };
+        var prepareRecovery = new Option<bool>("--prepare-recovery") { Hidden = true };
         var command = new Command("server", "Run a Gantry server: a manager and a worker in one process")
         {
             RunEtcdCommand.Create(),
@@ -41,7 +42,7 @@ internal static class RunServerCommand
         };
         options.AddTo(command);
         command
-            .With(noWorker, restore, recoveryKey, asCopy)
+            .With(noWorker, restore, recoveryKey, asCopy, prepareRecovery)
             .SetAction(
                 async (parseResult, ct) =>
                 {
@@ -53,6 +54,7 @@ internal static class RunServerCommand
                         RestoreFrom = parseResult.GetValue(restore),
                         RecoveryKeyFile = parseResult.GetValue(recoveryKey),
                         RestoresCopy = parseResult.GetValue(asCopy),
+                        PreparesRecovery = parseResult.GetValue(prepareRecovery),
                     };
                     return await process.RunAsync(NodeRole.Manager, ct);
                 }

@@ -41,6 +41,9 @@ internal sealed partial class NodeProcess(ServerSettings settings, CliEnvironmen
     /// <inheritdoc cref="RestoreSource.IsCopy"/>
     public bool RestoresCopy { get; init; }
 
+    /// <summary>For <c>cluster init --restore</c>: restores so that lost volumes follow, and exits.</summary>
+    public bool PreparesRecovery { get; init; }
+
     public string Version => ProductVersion.Text;
 
     public bool IsOnTrial => UpgradeWatchdog.IsOnTrial;
@@ -70,6 +73,7 @@ internal sealed partial class NodeProcess(ServerSettings settings, CliEnvironmen
         {
             Backup = await FindBackupAsync(key, ct),
             RecoveryKey = key,
+            OnlyRestores = PreparesRecovery,
         };
 
         var stopping = NotifyWhenStoppingAsync(ct);
@@ -89,7 +93,8 @@ internal sealed partial class NodeProcess(ServerSettings settings, CliEnvironmen
             throw ToCliException(ex);
         }
 
-        await stopping;
+        if (!PreparesRecovery)
+            await stopping;
         return ExitCode.Ok;
     }
 
@@ -165,7 +170,7 @@ internal sealed partial class NodeProcess(ServerSettings settings, CliEnvironmen
             finder,
             ct
         );
-        return RestoresCopy ? source.AsCopy() : source;
+        return RestoresCopy ? source.AsCopy() : source with { RecoversData = PreparesRecovery };
     }
 
     private async Task NotifyWhenStoppingAsync(CancellationToken ct)

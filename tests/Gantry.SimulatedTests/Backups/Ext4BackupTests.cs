@@ -75,6 +75,30 @@ public sealed class Ext4BackupTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Without_room_for_a_copy_the_default_backup_fails_and_pauses_nothing()
+    {
+        await using var shop = await Shop.StartAsync("{}", nodes: 1, volumesFolder: Disk);
+        await File.WriteAllBytesAsync(
+            shop.Home.GetVolumePath("shop_data", "ballast"),
+            new byte[MostOfTheDisk],
+            TestContext.Current.CancellationToken
+        );
+        var wasPaused = false;
+        shop.Home.Engine.Gate.Fault = call =>
+        {
+            wasPaused |= call.Operation == "pause container";
+            if (call.Operation == "inspect volume")
+                shop.Write("busy");
+            return null;
+        };
+
+        await DefaultBackupTests.PassNightAsync(shop.Cluster);
+
+        Assert.False(wasPaused);
+        Assert.Contains("backup_failed shop_db Failed", await shop.Cluster.ListConditionsAsync());
+    }
+
+    [Fact]
     public async Task A_backup_that_cannot_read_the_repository_is_not_followed_by_one_that_succeeds()
     {
         await using var shop = await Shop.StartAsync("{backup: {schedule: 'off'}}", nodes: 1, volumesFolder: Disk);

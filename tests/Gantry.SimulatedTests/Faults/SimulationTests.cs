@@ -93,6 +93,17 @@ public sealed class SimulationTests
 
     [Theory]
     [MemberData(nameof(GetSeeds), "1 2")]
+    public async Task The_disk_steps_of_a_seed_break_no_rule(int seed)
+    {
+        var steps = DiskBudgetRun.Generate(seed);
+        if (await DiskBudgetRun.FindViolationAsync(steps) is { } violation)
+            Assert.Fail(
+                $"Seed {seed}: {violation}\n{string.Join(", ", await ShrinkAsync(steps, violation, DiskBudgetRun.FindViolationAsync))}"
+            );
+    }
+
+    [Theory]
+    [MemberData(nameof(GetSeeds), "1 2")]
     public Task The_project_steps_of_a_seed_break_no_rule(int seed) =>
         SimulatedProjectSequence.RunAsync(seed, steps: 20);
 

@@ -118,7 +118,12 @@ internal sealed class TestNode : IAsyncDisposable
     /// <summary>Powers the machine on if it is off, starts Gantry, and waits until it serves.</summary>
     /// <param name="backup">As with <c>--restore</c>.</param>
     /// <exception cref="NodeException">Gantry has refused to start.</exception>
-    public async Task StartAsync(ClusterArchive? backup = null, RecoveryKey? key = null, bool asCopy = false)
+    public async Task StartAsync(
+        ClusterArchive? backup = null,
+        RecoveryKey? key = null,
+        bool asCopy = false,
+        bool recoversData = false
+    )
     {
         await WaitForExitAsync();
         RestoreDataDirectory();
@@ -143,7 +148,7 @@ internal sealed class TestNode : IAsyncDisposable
             Ids = _ids,
         };
         var command = Settings.Join is null || JoinsAsManager ? NodeRole.Manager : NodeRole.Worker;
-        var source = backup is null ? null : new RestoreSource(backup);
+        var source = backup is null ? null : new RestoreSource(backup) { RecoversData = recoversData };
         _runner = new NodeRunner(command, Settings, platform)
         {
             Backup = asCopy ? source?.AsCopy() : source,

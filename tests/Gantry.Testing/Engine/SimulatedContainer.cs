@@ -205,7 +205,7 @@ internal sealed class SimulatedContainer(
                 },
             HostConfig = HostConfig,
             NetworkSettings = GetAddresses(),
-            Mounts = [.. ListVolumeMounts()],
+            Mounts = [.. ListVolumeMounts(), .. ListBindMounts()],
         };
 
     public ContainerSummary GetSummary() =>

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gantry.Backup.Archive;
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Commands.Projects;
@@ -109,7 +110,10 @@ internal static class BackupCommands
             .WithAction(shared, async (context, ct) =>
             {
                 var request = context.Get(rotate) ? BackupApi.RotateRecoveryKey : BackupApi.ExportRecoveryKey;
-                context.Printer.WriteLine((await context.Api.CallAsync(request, ct)).Key);
+                var key = (await context.Api.CallAsync(request, ct)).Key;
+                context.Printer.WriteLine(key);
+                if (context.Get(rotate))
+                    await UpdateSavedKeyAsync(context, key, ct);
                 if (context.Get(rotate))
                     context.Printer.WriteNote(
                         "Keep the old key for the backups that you have downloaded, and for as long as 'gantry cluster status' lists others that need it."
@@ -137,7 +141,7 @@ internal static class BackupCommands
         );
         var volumes = TextOption.Create(
             "--volumes",
-            "When to back up the volumes that no x-gantry.backup saves, with a short pause: a cron expression in UTC, or 'off' (default)",
+            "When to back up the volumes that no x-gantry.backup saves, with a short pause: a cron expression in UTC, or 'off' (default: local volumes, at 03:00)",
             "CRON"
         );
         var rate = TextOption.Create(
@@ -185,6 +189,17 @@ internal static class BackupCommands
                 ClusterStatusCommand.Print(context, await ClusterStatusCommand.ReadAsync(context, ct));
                 return ExitCode.Ok;
             });
+    }
+
+    // A restore would otherwise find only the old key there.
+    private static async Task UpdateSavedKeyAsync(CommandContext context, string key, CancellationToken ct)
+    {
+        var (folder, cluster) = (
+            new RecoveryKeyFolder(context.Environment),
+            (await context.Api.CallAsync(ClusterApi.Get, ct)).Id
+        );
+        if (folder.Has(cluster))
+            context.Printer.WriteNote($"The new key is saved in {folder.Save(cluster, RecoveryKey.TryParse(key)!)}.");
     }
 
     private static Argument<string[]> CreateIdsArgument() =>

@@ -141,6 +141,11 @@ internal static class ClusterCommands
             Description = "Define a type for 'gantry service create --type', for example db=2,8g",
             HelpName = "NAME=CPUS,MEMORY",
         };
+        var accept = new Option<string[]>("--accept")
+        {
+            Description = "Stop showing a risk in the status: local-backups or no-alerts; can be repeated",
+            HelpName = "RISK",
+        };
         var typeRemove = new Option<string[]>("--type-rm") { Description = "Remove a type", HelpName = "NAME" };
         return new Command(
             "update",
@@ -166,6 +171,7 @@ internal static class ClusterCommands
                 secretsOnDisk,
                 typeAdd,
                 typeRemove,
+                accept,
                 shared.Common.DryRun
             )
             .WithAction(shared, async (context, ct) =>
@@ -189,7 +195,8 @@ internal static class ClusterCommands
                     context.Get(secretsOnDisk),
                     context.Get(meshMtu),
                     context.Get(builderImage),
-                    GetSize(context, buildMemory)
+                    GetSize(context, buildMemory),
+                    context.IsGiven(accept) ? context.GetAll(accept) : null
                 );
                 if (request == new ClusterUpdateRequest())
                     throw CliException.CreateUsageError(

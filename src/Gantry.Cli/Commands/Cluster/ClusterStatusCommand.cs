@@ -175,11 +175,12 @@ internal static class ClusterStatusCommand
         if (status.UnsavedFolders.Count > 0)
             printer.WriteLine($"Host folders that are not saved: {string.Join(", ", status.UnsavedFolders)}.");
         printer.WriteLine();
-        printer.WriteLine(
-            status.S3 is { } s3
-                ? $"Backups are uploaded to {s3.Url}. A node has the access key while it makes one, and could delete those of all stacks with it: turn on versioning for the bucket."
-                : "Backups stay on the manager. To upload them, run: gantry backup configure --s3 URL"
-        );
+        if (status.S3 is { } s3)
+            printer.WriteLine($"Backups are uploaded to {s3.Url}.");
+        else if (!status.Risks.Contains(ClusterRisk.LocalBackups))
+            printer.WriteLine("Backups stay on the manager. To upload them, run: gantry backup configure --s3 URL");
+        foreach (var risk in status.Risks)
+            printer.WriteLine(risk.Format());
         if (status.Backups[0].LastDownloadAt is { } downloadedAt)
             printer.WriteLine($"A backup was downloaded {AgeFormatter.FormatAgo(now, downloadedAt)}.");
     }

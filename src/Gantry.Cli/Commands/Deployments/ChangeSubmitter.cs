@@ -201,8 +201,15 @@ internal sealed class ChangeSubmitter(CommandContext context)
             }
 
             var hasUrls = status.Stacks[0].Services.Any(service => service.Urls.Count > 0);
-            foreach (var problem in status.Conditions.Where(c => hasUrls && c.Type == ConditionType.IngressBlocked))
+            var problems = status.Conditions.Where(c =>
+                c.Stack == stack || (hasUrls && c.Type == ConditionType.IngressBlocked)
+            );
+            foreach (var problem in problems)
                 context.Printer.WriteWarning($"{problem.Subject}: {problem.Message} {problem.Fix}");
+            if (status.TokenExpiresAt is { } expiry)
+                context.Printer.WriteWarning(
+                    $"The token of this deploy expires at {expiry:u}. Replace it: gantry token create NAME"
+                );
         }
         catch (CliException)
         {

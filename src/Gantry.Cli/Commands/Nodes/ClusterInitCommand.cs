@@ -1,11 +1,14 @@
 using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
+using Gantry.Backup.Archive;
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Commands.Users;
+using Gantry.Cli.Commands.Volumes;
 using Gantry.Cli.Output;
 using Gantry.Cli.Remote;
+using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
@@ -31,18 +34,46 @@ internal static class ClusterInitCommand
                 "Address at which the nodes reach a machine; repeat it for each, in their order (default: the address at which SSH arrives)",
             HelpName = "ADDRESS",
         };
+        var restore = TextOption.Create(
+            "--restore",
+            "Bring a lost cluster back from its backups in s3://BUCKET/PREFIX, with its images and volumes, and start its stacks",
+            "URL"
+        );
+        var keyFile = TextOption.Create(
+            "--recovery-key-file",
+            "File with the recovery key for --restore (default: the key that cluster init has saved on this machine)",
+            "FILE"
+        );
+        var endpoint = VolumeBackupCommands.CreateEndpointOption();
         var install = new RemoteInstallOptions();
         return new Command(
             "init",
             "Install Docker and Gantry over SSH, and make the machines a cluster: with one manager, or three if there are three machines"
         )
-            .With([targets, name, addresses, .. install.All, shared.Common.DryRun])
+            .With([
+                targets,
+                name,
+                addresses,
+                restore,
+                keyFile,
+                endpoint,
+                .. install.All,
+                shared.Common.Yes,
+                shared.Common.DryRun,
+            ])
             .WithAction(shared, async (context, ct) =>
             {
                 var parsed = context.Get(targets).Select(SshTarget.Parse).ToList();
                 var advertised = context.GetAll(addresses);
                 if (advertised.Count > 0 && advertised.Count != parsed.Count)
                     throw CliException.CreateUsageError("--advertise is needed once for each machine, or not at all.");
+                if (context.Get(restore) is null && (context.IsGiven(keyFile) || context.IsGiven(endpoint)))
+                    throw CliException.CreateUsageError(
+                        "--recovery-key-file and --endpoint-url are only used with --restore."
+                    );
+                var source = context.Get(restore) is { } url
+                    ? await RecoverySource.FindAsync(context, url, context.Get(endpoint), context.Get(keyFile), ct)
+                    : null;
                 var (ssh, request) = (install.ReadSshSettings(context), await install.ReadAsync(context, ct));
 
                 // All machines are checked before the first is changed.
@@ -65,9 +96,11 @@ internal static class ClusterInitCommand
                 }
 
                 Validate(machines);
+                if (source is not null)
+                    await source.ThrowIfAliveAsync(context, machines.Select(machine => machine.ApiAddress), ct);
                 return context.IsDryRun
-                    ? await PreviewAsync(context, machines, ct)
-                    : await InitAsync(context, machines, context.Get(name) ?? parsed[0].Host, ct);
+                    ? await PreviewAsync(context, machines, source, ct)
+                    : await InitAsync(context, machines, context.Get(name) ?? parsed[0].Host, source, ct);
             });
     }
 
@@ -111,13 +144,21 @@ internal static class ClusterInitCommand
             );
     }
 
-    private static async Task<int> PreviewAsync(CommandContext context, List<Machine> machines, CancellationToken ct)
+    private static async Task<int> PreviewAsync(
+        CommandContext context,
+        List<Machine> machines,
+        RecoverySource? source,
+        CancellationToken ct
+    )
     {
         foreach (var (_, installer) in machines)
         {
             PrintHeading(context, installer);
             await installer.InstallAsync(ct);
         }
+
+        if (source is not null)
+            context.Printer.WriteLine($"Would restore {source.Describe()}.");
 
         return ExitCode.Ok;
     }
@@ -126,29 +167,42 @@ internal static class ClusterInitCommand
         CommandContext context,
         List<Machine> machines,
         string name,
+        RecoverySource? source,
         CancellationToken ct
     )
     {
         var founder = machines[0].Installer;
         PrintHeading(context, founder);
         await founder.InstallAsync(ct);
+        if (source is not null)
+            await source.InstallAsync(founder, ct);
         var entry = await StartServerAsync(context, machines[0], ct) with { Name = name };
 
         // Saved now, so that the cluster can be examined if a later machine fails.
         name = SaveContext(context, entry);
         context = context.WithTarget(entry.ToTarget());
+        await SaveRecoveryKeyAsync(context, founder, ct);
+
+        var recovery = source is null ? null : new RecoveryMonitor(context);
+        var lost = new Queue<string>(recovery is null ? [] : await recovery.FindLostNodesAsync(ct));
+
         List<NodeItem> workers = [];
         foreach (var (_, installer) in machines.Skip(1))
         {
             PrintHeading(context, installer);
             var nodes = (await context.Api.CallAsync(NodeApi.List, ct)).Items;
-            var joiner = new RemoteNodeInstaller(context, installer);
+            var joiner = new RemoteNodeInstaller(context, installer)
+            {
+                Replaces = installer.Facts.IsNew && lost.Count > 0 ? lost.Dequeue() : null,
+            };
             if (!nodes.Any(known => known.Id == installer.Facts.Node))
                 joiner.Validate(nodes);
             if (await joiner.RunAsync(ct) is { IsManager: false } node && installer.Request.IsManager)
                 workers.Add(node);
         }
 
+        if (recovery is not null)
+            await recovery.ConfirmAsync(ct);
         if (workers.Count > 0)
             await ManagerCommands.PromoteAsync(context, workers.Select(node => node.Name), ct);
         SaveContext(
@@ -159,17 +213,49 @@ internal static class ClusterInitCommand
                 Addresses = [.. machines.Where(m => m.Installer.Request.IsManager).Select(m => m.ApiAddress)],
             }
         );
+        if (recovery is not null)
+        {
+            //MERGE await CredentialCommands.WarnAboutRestoredAsync(context, ct);
+            await recovery.WaitForStacksAsync(ct);
+        }
+        else if (founder.Facts.IsNew)
+        {
+            await new ProtectionPrompt(context).RunAsync(ct);
+        }
+
+        return await PrintReadyAsync(context, machines[0], name, ct);
+    }
+
+    private static async Task SaveRecoveryKeyAsync(
+        CommandContext context,
+        MachineInstaller founder,
+        CancellationToken ct
+    )
+    {
+        var cluster = await context.Api.CallAsync(ClusterApi.Get, ct);
+        var key = await context.Api.CallAsync(BackupApi.ExportRecoveryKey, ct);
+        var file = new RecoveryKeyFolder(context.Environment).Save(cluster.Id, RecoveryKey.TryParse(key.Key)!);
+        founder.PrintStep("key", $"{file} opens all backups; keep a copy of it elsewhere");
+    }
+
+    private static async Task<int> PrintReadyAsync(
+        CommandContext context,
+        Machine founder,
+        string name,
+        CancellationToken ct
+    )
+    {
         var access = await context.Api.CallAsync(LoginApi.GetWebUiAccess, ct);
         var page = new UriBuilder(access.Address)
         {
-            Host = machines[0].Host,
+            Host = founder.Host,
             Fragment = access.Code is null ? "" : $"code={access.Code}",
         };
         context.Printer.WriteLine($"The cluster is ready, and {name} is the current context. Web UI: {page.Uri}");
         return ExitCode.Ok;
     }
 
-    /// <returns>The administrator's token, which the first start has saved for root, and the current CA.</returns>
+    /// <returns>The current CA, and a credential of the administrator: the saved one for as long as it works.</returns>
     private static async Task<CliContextFileEntry> StartServerAsync(
         CommandContext context,
         Machine machine,
@@ -190,26 +276,48 @@ internal static class ClusterInitCommand
                 ? "gantry.service, enabled at boot"
                 : "gantry server, log in /var/log/gantry.log; there is no systemd, so configure your init system to run 'gantry server' at boot"
         );
-        var parts = output.Split("--- context\n")[^1].Split('\n', 2);
-        var contexts = CliContextFileSerializer.Parse(parts[^1], $"the context file of {installer.Target}").Contexts;
-        var first = contexts.LastOrDefault(saved => saved is { Token: not null, CertificateAuthority: not null })
-            ?? throw new CliException(
-                ExitCode.Error,
-                $"Root on {installer.Target} has no token for its server.",
-                "Connect with gantry login, and add machines with gantry node add."
-            );
+        var address = (ApiAddress.Https)ApiAddress.Parse(machine.ApiAddress);
+        var authority = await LoginCommands.EstablishTrustAsync(context, address, output.Split('\n')[^1], ct);
+        var entry = new CliContextFileEntry(Name: "", [machine.ApiAddress], Token: null, authority);
+        var saved = CliContextFile.FromEnvironment(context.Environment.Variable).Load().Contexts;
+        foreach (
+            var token in saved
+                .Where(other => other.CertificateAuthority == authority)
+                .Select(other => other.Token)
+                .OfType<string>()
+        )
+        {
+            if (await IsAdministratorAsync(context, entry with { Token = token }, ct))
+                return entry with { Token = token };
+        }
 
-        // Root's file keeps the CA of the first start.
-        var authority =
-            LoginCommands.GetFingerprint(first.CertificateAuthority!) == parts[0]
-                ? first.CertificateAuthority
-                : await LoginCommands.EstablishTrustAsync(
-                    context,
-                    (ApiAddress.Https)ApiAddress.Parse(machine.ApiAddress),
-                    parts[0],
-                    ct
-                );
-        return first with { Addresses = [machine.ApiAddress], CertificateAuthority = authority };
+        var created = await installer.RunAsync(
+            RemoteScript.CreateToken,
+            [$"{Environment.UserName}@{Environment.MachineName}"],
+            "",
+            "",
+            ct
+        );
+        return entry with { Token = created.Split('\n')[^1] };
+    }
+
+    private static async Task<bool> IsAdministratorAsync(
+        CommandContext context,
+        CliContextFileEntry entry,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            await context
+                .WithTarget(entry.ToTarget())
+                .Api.SendAsync(((ApiRequest<RecoveryKeyItem>)BackupApi.ExportRecoveryKey).AsDryRun(), ct);
+            return true;
+        }
+        catch (CliException)
+        {
+            return false;
+        }
     }
 
     /// <returns>Its name, which differs if another cluster has the requested one.</returns>

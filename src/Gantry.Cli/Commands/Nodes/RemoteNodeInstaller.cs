@@ -19,6 +19,9 @@ internal sealed class RemoteNodeInstaller(CommandContext context, MachineInstall
     private readonly RemoteMachine _machine = installer.Facts;
     private readonly NodeAddOptions _request = installer.Request;
 
+    /// <summary>The name of the lost node whose place the machine takes; null for a new node.</summary>
+    public string? Replaces { get; init; }
+
     /// <returns>Null for a dry run.</returns>
     public async Task<NodeItem?> RunAsync(CancellationToken ct)
     {
@@ -91,7 +94,9 @@ internal sealed class RemoteNodeInstaller(CommandContext context, MachineInstall
     private async Task<NodeId> JoinAsync(CancellationToken ct)
     {
         var created = await context.Api.CallAsync(
-            NodeApi.CreateJoinToken.Bind(new CreateJoinTokenRequest(NodeRole.Worker, TokenSeconds)),
+            NodeApi.CreateJoinToken.Bind(
+                new CreateJoinTokenRequest(NodeRole.Worker, TokenSeconds) { Replaces = Replaces }
+            ),
             ct
         );
         var manager = _request.Join ?? created.Managers[0];

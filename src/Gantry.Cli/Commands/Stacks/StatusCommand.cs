@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Commands.Projects;
@@ -90,12 +91,14 @@ internal sealed class StatusCommand(CommandContext context)
         Print(
             stack.Preview is { } preview
                 ? $"Preview of {preview.Parent}, from branch {preview.Branch}. It has no backups."
-                : $"Last backup: {FormatBackup(stack)}"
+                : $"Last backup: {FormatBackup(stack)}{FormatNextBackup(stack)}"
         );
-        if (stack.VolumesWithoutBackup is [_, ..] volumes)
-            Print($"No backup of {string.Join(", ", volumes)}. To schedule one, add x-gantry.backup to the service.");
+        if (stack.NotSaved is { } names)
+            Print(
+                $"Not backed up: {string.Join(", ", names)}. To change that, keep the data in a volume, and give its service an x-gantry.backup."
+            );
         PrintPreviews([.. report.Stacks.Skip(1)]);
-        PrintProblems(report.Conditions);
+        PrintProblems(report);
     }
 
     private void PrintPreviews(List<StackStatus> previews)
@@ -125,7 +128,7 @@ internal sealed class StatusCommand(CommandContext context)
             );
         else
             PrintStacks(report.Stacks);
-        PrintProblems(report.Conditions);
+        PrintProblems(report);
     }
 
     private void PrintStacks(IReadOnlyList<StackStatus> stacks)
@@ -149,13 +152,17 @@ internal sealed class StatusCommand(CommandContext context)
         Printer.WriteTable(table);
     }
 
-    private void PrintProblems(IReadOnlyList<Condition> conditions)
+    private void PrintProblems(StatusReport report)
     {
-        if (conditions is [])
+        if (report.Risks.Count > 0)
+            Printer.WriteLine();
+        foreach (var risk in report.Risks)
+            Print(risk.Format());
+        if (report.Conditions is [])
             return;
         Printer.WriteLine();
         Printer.WriteLine("Problems:");
-        foreach (var condition in conditions)
+        foreach (var condition in report.Conditions)
         {
             Print($"{ConditionsCommand.FormatSubject(condition)}: {condition.Message}", indent: "  ");
             Print(condition.Fix, indent: "    ");
@@ -171,6 +178,11 @@ internal sealed class StatusCommand(CommandContext context)
     }
 
     private string FormatBackup(StackStatus stack) => stack.BackedUpAt is { } at ? FormatAgo(at) : "none";
+
+    private static string FormatNextBackup(StackStatus stack) =>
+        stack.NextBackupAt is { } at
+            ? string.Create(CultureInfo.InvariantCulture, $", next at {at.UtcDateTime:yyyy-MM-dd HH:mm} UTC")
+            : "";
 
     private string FormatAgo(DateTimeOffset at) => AgeFormatter.FormatAgo(context.Time.GetUtcNow(), at);
 

@@ -1,5 +1,4 @@
-# Starts the server unless it runs, waits until it answers, and prints the fingerprint of its CA and the context file that its first
-# start has written.
+# Starts the server unless it runs, waits until it answers, and prints the fingerprint of its CA.
 # Standard input: the systemd unit. $1: for how many seconds to wait
 set -eu
 PATH=$PATH:/usr/local/bin
@@ -33,16 +32,13 @@ elif ! is_alive; then
   cd /
   setsid nohup gantry server </dev/null >>/var/log/gantry.log 2>&1 &
   echo $! >/run/gantry.pid
-  sleep 1
 fi
 
-left=$1
+left=$(($1 * 5))
 until answers; do
   left=$((left - 1))
   if [ "$left" -lt 0 ]; then last_words; fi
-  if [ ! -d /run/systemd/system ] && ! is_alive; then last_words; fi
-  sleep 1
+  sleep 0.2
+  if [ ! -d /run/systemd/system ] && ! kill -0 "$(cat /run/gantry.pid)" 2>/dev/null; then last_words; fi
 done
-echo '--- context'
 gantry ca inspect --host unix:///run/gantry/gantry.sock --format '{{.Fingerprint}}' </dev/null
-cat "$HOME/.config/gantry/config.yaml"

@@ -163,6 +163,7 @@ internal sealed partial class BackupLoop(
                 LastAttemptAt = now,
                 BackupTime = plan.GetBackupTime(now),
                 StartedRequests = plan.Status.Requests,
+                WasRequested = plan.Status.Requests > plan.Status.StartedRequests,
                 PinsBackups = plan.Status.PinnedRequest > plan.Status.StartedRequests,
                 PrecedesUpgrade = plan.Status.UpgradeRequest > plan.Status.StartedRequests,
                 KeyState = plan.KeyState,

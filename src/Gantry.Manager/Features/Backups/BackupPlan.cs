@@ -37,6 +37,9 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
         init => field = value < MaxTimeout ? value : MaxTimeout;
     } = VolumeBackupPolicy.DefaultTimeout;
 
+    /// <summary>It fails rather than pause the containers for an upload.</summary>
+    public bool AvoidsLongPause { get; init; }
+
     /// <summary>It runs only on request for now.</summary>
     public bool IsSuspended { get; init; }
 
@@ -84,10 +87,14 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
     /// <param name="includesUnused">Also returns those of the default policy while it is off, which a user can request.</param>
     public static IEnumerable<BackupPlan> FindForServices(Snapshot state, bool includesUnused = false)
     {
-        var schedule = state.GetBackupSettings().VolumeSchedule;
+        var schedule = state.GetBackupSettings().GetVolumeSchedule();
         var services = state
             .Services.Where(s => s is { IsRemoved: false, OneOffOf: null } && !state.IsPreview(s.Stack))
-            .Where(s => s.FileSpec.Backup is not null || s.GetVolumes(s.FileSpec.Container).Any())
+            .Where(s =>
+                s.FileSpec.Backup is not null
+                || s.GetVolumes(s.FileSpec.Container).Any()
+                || MountCoverage.GetSavedFolders(s).Any()
+            )
             .OrderBy(s => s.FullName, StringComparer.Ordinal)
             .ToList();
         var plans = new List<BackupPlan>();
@@ -103,8 +110,9 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
         {
             var hasOwnPolicy = service.FileSpec.Backup is not null;
             var id = BackupPlanId.ForService(service.FullName) with { IsRemainder = hasOwnPolicy };
-            if (includesUnused || schedule is not null || state.GetBackupStatus(id).IsOnDemand)
-                plans.Add(Create(state, id, service, policy, schedule ?? BackupSettings.Off));
+            var plan = CreateDefault(state, id, service, policy);
+            if (includesUnused || plan.Schedule != BackupSettings.Off || plan.Status.IsOnDemand)
+                plans.Add(plan);
         }
 
         return plans.OrderBy(plan => plan.Name, StringComparer.Ordinal);
@@ -140,6 +148,23 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
             ? failed
             : now;
 
+    private static BackupPlan CreateDefault(Snapshot state, BackupPlanId id, Service service, VolumeBackupPolicy policy)
+    {
+        var (settings, status) = (state.GetBackupSettings(), state.GetBackupStatus(id));
+        if (!settings.UsesDefault())
+            return Create(state, id, service, policy, settings.GetVolumeSchedule() ?? BackupSettings.Off);
+
+        var nightly = DefaultBackupPolicy.SelectNightly(state, service, policy.Volumes!);
+        var isRequested = status is { IsRunning: true, WasRequested: true };
+        if (nightly.Count > 0 && !isRequested && status.Requests == status.StartedRequests)
+            policy = policy with { Volumes = nightly };
+        var isUnasked = !isRequested || status.PrecedesUpgrade;
+        if (isUnasked)
+            policy = policy with { MaxPause = policy.MaxPause ?? VolumeBackupPolicy.ShortMaxPause };
+        var schedule = nightly.Count > 0 ? BackupSettings.Nightly : BackupSettings.Off;
+        return Create(state, id, service, policy, schedule) with { AvoidsLongPause = isUnasked };
+    }
+
     private static BackupPlan Create(
         Snapshot state,
         BackupPlanId id,
@@ -156,6 +181,7 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
             Timeout = policy.Timeout ?? VolumeBackupPolicy.DefaultTimeout,
             IsSuspended =
                 state.Settings.IsPausedCopy
+                || state.FindStack(service.Stack)?.PendingRestore is not null
                 || (
                     VolumeBackupSource.IsIdle(service)
                         ? !NeedsBackupWhileIdle(state, state.GetBackupStatus(id), service, policy)

@@ -2,6 +2,7 @@ using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
 using Gantry.Model.Services;
+using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.Backups;
 
@@ -12,6 +13,7 @@ namespace Gantry.Manager.Features.Backups;
 /// <item>A volume is left out if all services that write to it have <c>schedule: "off"</c>.</item>
 /// <item>A volume goes with its main writer, so that the volumes of a database stay in one backup of their stack.</item>
 /// <item>The S3 storage is not saved into itself.</item>
+/// <item>A database's host folder goes with that database: on another node, the same path has other data.</item>
 /// </list>
 /// </remarks>
 internal static class DefaultBackupPolicy
@@ -31,17 +33,35 @@ internal static class DefaultBackupPolicy
         var candidates =
             from service in byOff[false]
             let written = MountCoverage.GetWritten(service).ToList()
-            from volume in GetVolumes(state, service).Except(taken)
+            from volume in GetVolumes(state, service)
+                .Except(taken)
+                .Concat(MountCoverage.GetSavedFolders(service).Except(MountCoverage.GetScheduled([service])))
             orderby !written.Contains(volume), MayExit(state, service), state.FindVolume(volume)?.Stack
                 != service.Stack, VolumeBackupSource.IsIdle(service), service.FileSpec.Backup
                 is not null, written.Count descending
             select (Service: service, Volume: volume);
         return candidates
-            .DistinctBy(pair => pair.Volume)
+            .DistinctBy(pair => (pair.Volume, HostPaths.IsPath(pair.Volume) ? pair.Service.Id : default))
             .GroupBy(pair => pair.Service.Id, (_, pairs) => pairs.ToList())
             .Select(pairs =>
                 (pairs[0].Service, Create(pairs[0].Service.FileSpec.Backup, pairs.ConvertAll(pair => pair.Volume)))
             );
+    }
+
+    /// <summary>
+    /// Returns those that are saved without being asked for. Network storage and the folders of the host can be huge, and are
+    /// often saved by other means.
+    /// </summary>
+    public static List<string> SelectNightly(Snapshot state, Service service, IEnumerable<string> volumes)
+    {
+        var ofDatabase = MountCoverage.GetDataMounts(service).Select(mount => mount.Source).ToList();
+        return [.. volumes.Where(name => FindVolume(name) is not { } volume || IsNightly(volume, name))];
+
+        Volume? FindVolume(string name) =>
+            state.FindVolume(name) ?? state.FindVolume(VolumeNameTemplate.Expand(name, slot: 1, node: null));
+
+        bool IsNightly(Volume volume, string name) =>
+            state.IsLocal(volume) && (volume.Spec.GetBoundFolder() is null || ofDatabase.Contains(name));
     }
 
     private static bool MayExit(Snapshot state, Service service) =>

@@ -91,8 +91,7 @@ internal sealed class UpdateBackupSettingsOperation(StateStore store, DataKeyCip
         {
             Schedule = request.Schedule ?? settings.Schedule,
             Keep = request.Keep ?? settings.Keep,
-            VolumeSchedule =
-                request.VolumeSchedule == BackupSettings.Off ? null : request.VolumeSchedule ?? settings.VolumeSchedule,
+            VolumeSchedule = request.VolumeSchedule ?? settings.VolumeSchedule,
             UploadBytesPerSecond =
                 request.UploadBytesPerSecond == 0
                     ? null
@@ -114,7 +113,7 @@ internal sealed class UpdateBackupSettingsOperation(StateStore store, DataKeyCip
             actor.CreateEvent(
                 time.GetUtcNow(),
                 BackupEventType.Configured,
-                $"{actor} configured backups: schedule {plan.Schedule}, keep {settings.Keep}, volumes {settings.VolumeSchedule ?? "off"}, S3 {settings.S3?.Url ?? "off"}."
+                $"{actor} configured backups: schedule {plan.Schedule}, keep {settings.Keep}, volumes {settings.GetVolumeSchedule() ?? "off"}, S3 {settings.S3?.Url ?? "off"}."
             )
         );
         return BackupItemMapper.ToItem(tx.State, plan, time.GetUtcNow());

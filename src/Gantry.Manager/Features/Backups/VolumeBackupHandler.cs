@@ -23,7 +23,8 @@ internal sealed class VolumeBackupHandler(
     MonotonicClock clock,
     RepositoryProvider repositories,
     BackupCatalog catalog,
-    RepositoryGateway gateway
+    RepositoryGateway gateway,
+    BackupStorageProvider storages
 ) : BackupPlanHandler(clock)
 {
     public override NodeOperationType Type => NodeOperationType.BackUpVolumes;
@@ -53,7 +54,10 @@ internal sealed class VolumeBackupHandler(
     public override void RecordFailure(Transaction tx, BackupPlan plan, string problem)
     {
         base.RecordFailure(tx, plan, problem);
-        if (plan.Stack is { } stack && ResticException.IsUnreadableData(problem))
+
+        // The check also frees what a backup has uploaded before the disk was full.
+        var hasLeftData = problem.Contains(RepositoryGateway.StoreFailure, StringComparison.Ordinal);
+        if (plan.Stack is { } stack && (hasLeftData || ResticException.IsUnreadableData(problem)))
             tx.RequestCheck(repositories.GetCurrentName(tx.State, stack));
     }
 
@@ -98,7 +102,11 @@ internal sealed class VolumeBackupHandler(
             throw new BackupException(problem);
         var message = $"Backed up {plan.Name} to {repository.Record.Location} as {string.Join(", ", backups)}.";
         var separate = StackBackupRules.DescribeSeparate(attempt.State, attempt.Operation, plan, backups);
-        return new(backups, (BackupEventType.Succeeded, message), DescribeGaps(plan, sources, separate));
+        // An upgrade waits only for the way back.
+        var lack = plan.Status.PrecedesUpgrade
+            ? null
+            : await StateBackupRequirement.EnsureAsync(attempt, service.Stack, ct);
+        return new(backups, (BackupEventType.Succeeded, message), DescribeGaps(plan, sources, separate, lack));
     }
 
     // The backup is made all the same, because most of it can still be restored.
@@ -107,17 +115,29 @@ internal sealed class VolumeBackupHandler(
             ? $"It was saved, but reuses the data in {repository.Location}, which is damaged. {BackupConditions.DamageFix}"
             : null;
 
-    private static string? DescribeGaps(BackupPlan plan, List<VolumeBackupSource> sources, string? separate)
+    private static string? DescribeGaps(
+        BackupPlan plan,
+        List<VolumeBackupSource> sources,
+        string? separate,
+        string? lack
+    )
     {
         var lacksDump = plan.Policy!.Dump is not null && !sources.Exists(source => source.IsDump);
         string?[] gaps =
         [
             separate,
+            lack,
             MountCoverage.DescribeHostFolders(plan.Service!),
             lacksDump ? $"The last backup of {plan.Name} has no dump, because the service was stopped." : null,
         ];
         return string.Join(' ', gaps.OfType<string>()) is [_, ..] text ? text : null;
     }
+
+    // The size after compression is known only afterwards, so a backup that was requested is always tried.
+    private long? FindSizeLimit(BackupPlan plan, BackupRepository repository, VolumeBackup? parent) =>
+        repository.S3 is null && !plan.Status.WasRequested
+            ? Math.Max(0, storages.Local.GetRoom()) + (parent?.Snapshots.Sum(snapshot => snapshot.Bytes) ?? 0)
+            : null;
 
     private VolumeBackup? FindLatest(
         Snapshot state,
@@ -187,6 +207,8 @@ internal sealed class VolumeBackupHandler(
             )
             {
                 Snapshot = backup.IsOfStackMoment ? attempt.Operation.Batch : null,
+                AvoidsLongPause = plan.AvoidsLongPause,
+                MaxBytes = FindSizeLimit(plan, repository.Record, parent),
             },
             ct
         );

@@ -8,7 +8,7 @@ using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.Backups;
 
-/// <summary>One copy of a volume, or one dump, that a scheduled backup must save. Pure.</summary>
+/// <summary>One copy of a volume, one host folder or one dump, that a scheduled backup must save. Pure.</summary>
 /// <param name="Folder">The volume's name, followed by <c>/NODE</c> if each node has data of its own.</param>
 /// <param name="Task">A ready task that mounts the copy; null if there is none.</param>
 internal sealed record VolumeBackupSource(string Volume, string Folder, ServiceTask? Task)
@@ -39,7 +39,7 @@ internal sealed record VolumeBackupSource(string Volume, string Folder, ServiceT
         if (sources.Count == 0)
             return IsIdle(service)
                 ? $"Service {service.FullName} is stopped, and has no volume with data to save. A dump needs a running task."
-                : $"Service {service.FullName} has no volumes. Bind mounts are not backed up.";
+                : $"Service {service.FullName} has no volumes. Of bind mounts, only that of a database is backed up.";
         var cause =
             IsIdle(service) || service.FileSpec.Mode.IsJob
                 ? "no ready node has its data"
@@ -69,7 +69,9 @@ internal sealed record VolumeBackupSource(string Volume, string Folder, ServiceT
             foreach (var template in templates)
             {
                 var name = VolumeNameTemplate.Expand(template, slot, node);
-                volumes.Add(new VolumeBackupSource(name, GetFolder(state, name, task), task) { Slot = slot });
+                volumes.Add(
+                    new VolumeBackupSource(name, GetFolder(state, service, name, task?.NodeId), task) { Slot = slot }
+                );
             }
 
             if (policy.Dump is null)
@@ -110,6 +112,7 @@ internal sealed record VolumeBackupSource(string Volume, string Folder, ServiceT
         {
             foreach (var template in MountCoverage.GetSaved(service, policy))
             {
+                sources.AddRange(FindHostFolders(state, service, template, slot));
                 var volume = state.FindVolume(VolumeNameTemplate.Expand(template, slot, node));
                 if (volume is { Spec.IsPersistent: true })
                     sources.AddRange(FindCopies(state, service, volume, slot));
@@ -127,6 +130,21 @@ internal sealed record VolumeBackupSource(string Volume, string Folder, ServiceT
         var unscaled = service with { Overrides = ServiceOverrides.None };
         return state.GetSlots(service).Union(state.GetSlots(unscaled));
     }
+
+    private static IEnumerable<VolumeBackupSource> FindHostFolders(
+        Snapshot state,
+        Service service,
+        string path,
+        int slot
+    ) =>
+        from folder in service.HostFolders ?? []
+        where folder.Path == path && folder.Slot == slot && folder.LeftAt is null
+        let name = folder.ExpandPath()
+        select new VolumeBackupSource(name, GetFolder(state, service, name, folder.Node), Task: null)
+        {
+            Slot = slot,
+            Node = state.Find(folder.Node) is { State: NodeState.Ready } ? folder.Node : null,
+        };
 
     private static IEnumerable<VolumeBackupSource> FindCopies(Snapshot state, Service service, Volume volume, int slot)
     {
@@ -156,8 +174,12 @@ internal sealed record VolumeBackupSource(string Volume, string Folder, ServiceT
             || !mustBePlain.Any(name => VolumeNameTemplate.Matches(name, volume.Name));
     }
 
-    private static string GetFolder(Snapshot state, string volume, ServiceTask? task) =>
-        task?.NodeId is { } node && state.FindVolume(volume) is { Homes.Count: > 1 }
-            ? $"{volume}/{state.GetNodeName(node)}"
-            : volume;
+    private static string GetFolder(Snapshot state, Service service, string volume, NodeId? node)
+    {
+        var folders = (service.HostFolders ?? []).Where(folder =>
+            folder.LeftAt is null && folder.ExpandPath() == volume
+        );
+        var copies = state.FindVolume(volume)?.Homes.Count ?? folders.DistinctBy(folder => folder.Node).Count();
+        return node is { } id && copies > 1 ? $"{volume}/{state.GetNodeName(id)}" : volume;
+    }
 }

@@ -42,6 +42,7 @@ internal sealed class ClusterStatusRoutes(
         )
         {
             Conditions = conditions.Read(state),
+            Risks = RiskFinder.Find(state),
             UnsavedFolders = [.. MountCoverage.ListHostFolders(state).Order(StringComparer.Ordinal)],
             BackupsWithOldKey = recoveryKey.ListOutdated(state),
             Copy = state.Settings.Copy,

@@ -5,6 +5,7 @@ using Gantry.Manager.Orchestration.Allocate;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Conditions;
 using Gantry.Model.Events;
 using Gantry.Model.Networks;
 using Gantry.Model.Services;
@@ -60,7 +61,10 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, Encryptio
         var liveness = MergeHeartbeatSettings(settings, request);
         if (liveness.Validate() is { } impossible)
             throw ApiProblemFactory.CreateRefused(impossible);
-        var next = MergeBuilds(MergeMesh(Merge(settings, request, liveness), request), request);
+        var next = AcceptRisks(
+            MergeBuilds(MergeMesh(Merge(settings, request, liveness), request), request),
+            request.AcceptRisks ?? []
+        );
         if (next != settings)
         {
             tx.Put(next);
@@ -115,6 +119,17 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, Encryptio
             BuilderImage = request.BuilderImage is "" ? null : request.BuilderImage ?? settings.BuilderImage,
             BuildMemoryBytes = request.BuildMemoryBytes ?? settings.BuildMemoryBytes,
         };
+    }
+
+    private static ClusterSettings AcceptRisks(ClusterSettings settings, IReadOnlyList<string> names)
+    {
+        var known = ClusterRisk.All.Select(risk => risk.Name).ToList();
+        if (names.Except(known).FirstOrDefault() is { } unknown)
+            throw ApiProblemFactory.CreateRefused(
+                $"There is no risk '{unknown}'. Choose from: {string.Join(", ", known)}."
+            );
+        var accepted = settings.AcceptedRisks ?? [];
+        return names.Except(accepted).Any() ? settings with { AcceptedRisks = [.. accepted.Union(names)] } : settings;
     }
 
     private static ClusterSettings MergeMesh(ClusterSettings settings, ClusterUpdateRequest request)
@@ -227,6 +242,8 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, Encryptio
 
     private static IEnumerable<string> ListSecurityChanges(ClusterSettings before, ClusterSettings after)
     {
+        foreach (var risk in (after.AcceptedRisks ?? []).Except(before.AcceptedRisks ?? []))
+            yield return $"{risk} accepted";
         if (before.RunAsNonRoot != after.RunAsNonRoot)
             yield return $"run as non-root {(after.RunAsNonRoot ? "required" : "not required")}";
         if (before.SecretsOnDisk != after.SecretsOnDisk)

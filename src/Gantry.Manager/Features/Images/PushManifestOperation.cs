@@ -2,6 +2,7 @@ using Gantry.Manager.BlobStorage;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Images;
+using Gantry.Model.Nodes;
 
 namespace Gantry.Manager.Features.Images;
 
@@ -38,7 +39,7 @@ internal sealed class PushManifestOperation(
                     throw CreateMissingError(repository, blob);
             }
 
-            using (var writer = blobs.CreateWriter())
+            using (var writer = blobs.CreateWriter(DiskBudget.Deploy))
             {
                 await writer.AppendAsync(new MemoryStream(json), store.Current.Settings.RegistryMaxBytes, ct);
                 await leases.CommitAsync(repository, writer, tag is null ? reference ?? writer.Digest : writer.Digest);

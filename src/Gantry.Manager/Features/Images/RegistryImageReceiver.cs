@@ -2,6 +2,7 @@ using Gantry.Manager.BlobStorage;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Images;
+using Gantry.Model.Nodes;
 using Gantry.Wire;
 using Gantry.Wire.Images;
 
@@ -28,6 +29,9 @@ internal sealed class RegistryImageReceiver(
     )
     {
         List<string> held = [];
+
+        // Only a push moves a tag. A deploy and the cluster's backup name the image by its ID.
+        var budget = tag is null ? DiskBudget.Deploy : DiskBudget.Background;
         leases.BeginUpload(repository);
         try
         {
@@ -38,7 +42,7 @@ internal sealed class RegistryImageReceiver(
             foreach (var open in image.Layers.Select(layer => layer.Open).Append(() => new MemoryStream(image.Config)))
             {
                 if (open is not null)
-                    held.Add(await StoreAsync(repository, open(), ct));
+                    held.Add(await StoreAsync(repository, open(), budget, ct));
             }
 
             var manifest = await push.RunAsync(repository, tag, image.CreateManifest(), contentType: null, actor, ct);
@@ -65,10 +69,10 @@ internal sealed class RegistryImageReceiver(
             tx.Put(stored with { ContentId = id });
     }
 
-    private async Task<string> StoreAsync(string repository, Stream content, CancellationToken ct)
+    private async Task<string> StoreAsync(string repository, Stream content, DiskBudget budget, CancellationToken ct)
     {
         await using var closing = content;
-        using var writer = blobs.CreateWriter();
+        using var writer = blobs.CreateWriter(budget);
         await writer.AppendAsync(content, store.Current.Settings.RegistryMaxBytes, ct);
         await leases.CommitAsync(repository, writer, writer.Digest);
         return writer.Digest;

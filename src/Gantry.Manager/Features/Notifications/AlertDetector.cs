@@ -33,6 +33,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
     {
         [ConditionType.BackupFailed] = "The backup of {0} failed",
         [ConditionType.BackupShrunk] = "The backups of {0} have shrunk",
+        [ConditionType.BackupsOff] = "Volumes are not backed up",
         [ConditionType.BuildOutdated] = "Stack {0} runs an image of older code",
         [ConditionType.CertificateExpiring] = "Certificate {0} expires",
         [ConditionType.CertificateFailed] = "Certificate {0} was not issued",
@@ -40,6 +41,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.CommitRefused] = "A commit for {0} was refused",
         [ConditionType.CommitWaiting] = "A commit for {0} waits for an image",
         [ConditionType.CrashLoop] = "{0} is in a crash loop",
+        [ConditionType.DataNotRestored] = "Stack {0} waits for its data",
         [ConditionType.DiskFilling] = "The disk of node {0} is filling up",
         [ConditionType.DiskStalled] = "The disk of node {0} hangs",
         [ConditionType.DiskUnwritable] = "Node {0} cannot write to its disk",
@@ -205,6 +207,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         condition switch
         {
             { Reason: ConditionReason.NodeUnreachable or ConditionReason.NodeIsolated } => null,
+            { Type: ConditionType.DataNotRestored, Reason: ConditionReason.Restored } => LongGrace,
             { Reason: ConditionReason.Paused }
             or { Type: ConditionType.CertificateFailed, Reason: ConditionReason.NotRenewed }
             or {

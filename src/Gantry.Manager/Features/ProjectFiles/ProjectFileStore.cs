@@ -4,6 +4,7 @@ using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
+using Gantry.Model.Nodes;
 using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Manager.Features.ProjectFiles;
@@ -199,7 +200,7 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
 
     private async Task WriteAsync(string lease, byte[] content, CancellationToken ct)
     {
-        using var writer = blobs.CreateWriter();
+        using var writer = blobs.CreateWriter(DiskBudget.Deploy);
         await writer.AppendAsync(new MemoryStream(content), store.Current.Settings.RegistryMaxBytes, ct);
         await leases.CommitAsync(lease, writer, writer.Digest);
     }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Gantry.Manager.BlobStorage;
+using Gantry.Model.Nodes;
 
 namespace Gantry.Manager.Features.RegistryApi;
 
@@ -28,7 +29,11 @@ internal sealed class UploadSessions(BlobStore blobs, PushLeases leases, TimePro
                 RegistryErrorCode.TooManyRequests,
                 $"{MaxWaiting} uploads are open. Retry when they have finished or expired."
             );
-        var session = new UploadSession(repository, RandomNumberGenerator.GetHexString(32, true), blobs.CreateWriter());
+        var session = new UploadSession(
+            repository,
+            RandomNumberGenerator.GetHexString(32, true),
+            blobs.CreateWriter(DiskBudget.Background)
+        );
         leases.BeginUpload(repository);
         return session;
     }

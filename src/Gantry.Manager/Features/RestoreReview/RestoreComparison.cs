@@ -43,6 +43,8 @@ internal static class RestoreComparison
         )
         {
             IsSetBack = restore.IsSetBack,
+            IsReadingStorage = restore.IsReadingStorage,
+            RemovesContainers = AreUnknownContainersRunning(state),
         };
     }
 

@@ -8,5 +8,8 @@ namespace Gantry.Manager.Features.RestoreReview;
 internal static class RestoreFeature
 {
     public static IServiceCollection AddRestore(this IServiceCollection services) =>
-        services.AddSingleton<LeaderLoop, RestoreLoop>().AddSingleton<IApiRoutes, RestoreRoutes>();
+        services
+            .AddSingleton<LeaderLoop, RestoreLoop>()
+            .AddSingleton<LeaderLoop, DataRecoveryLoop>()
+            .AddSingleton<IApiRoutes, RestoreRoutes>();
 }

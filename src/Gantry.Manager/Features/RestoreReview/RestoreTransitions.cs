@@ -113,6 +113,9 @@ internal static class RestoreTransitions
             tx.AddEvent(new ClusterEvent(confirmation.At, EventType.StackStopping, reason) { Stack = name });
         }
 
+        if (tx.State.Settings.Restore!.RecoversData)
+            DataRecoveryRules.Hold(tx);
+
         var state = tx.State;
         foreach (var volume in state.Volumes)
             tx.Put(RestoredVolumeDecision.AdoptNewerCopies(state, volume));

@@ -1,5 +1,7 @@
+using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Services;
 using Gantry.Manager.Features.Stacks;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Certificates;
@@ -17,7 +19,7 @@ internal static class StackStatusMapper
         Snapshot state,
         Stack stack,
         IReadOnlyList<VolumeItem> volumes,
-        ILookup<ServiceId, string> backupSchedules,
+        List<BackupPlan> backups,
         DateTimeOffset now
     )
     {
@@ -31,17 +33,46 @@ internal static class StackStatusMapper
                 .. services.Select(service =>
                     ToStatus(state, service, now) with
                     {
-                        BackupSchedule = backupSchedules[service.Id].FirstOrDefault(),
+                        BackupSchedule = backups.Find(plan => plan.Service!.Id == service.Id)?.Schedule,
                     }
                 ),
             ],
             StackItemMapper.ListRevisions(state, stack.Name).FirstOrDefault(),
-            volumes.SelectMany(volume => (DateTimeOffset?[])[volume.BackedUpAt, volume.DumpedAt]).Max(),
+            volumes
+                .SelectMany(volume => (DateTimeOffset?[])[volume.BackedUpAt, volume.DumpedAt])
+                .Concat(
+                    backups
+                        .Where(plan => MountCoverage.GetSavedFolders(plan.Service!).Any())
+                        .Select(plan => plan.Status.LastSuccessAt)
+                )
+                .Max(),
             [.. volumes.Where(volume => volume.LacksBackup && stack.Preview is null).Select(volume => volume.Name)]
         )
         {
             Preview = stack.Preview,
+            NextBackupAt = backups.Min(plan => plan.GetDueTime(now)),
         };
+    }
+
+    /// <param name="saved">The volumes and host folders that a schedule saves.</param>
+    /// <inheritdoc cref="StackStatus.NotSaved"/>
+    public static List<string>? ListNotSaved(Snapshot state, Stack stack, HashSet<string> saved)
+    {
+        var names = state
+            .GetServices(stack.Name)
+            .Where(service => service is { IsRemoved: false, OneOffOf: null })
+            .SelectMany(service =>
+                MountCoverage
+                    .GetWritten(service)
+                    .Concat(MountCoverage.GetSavedFolders(service))
+                    .Except(saved)
+                    .Concat(MountCoverage.GetUnsavedFolders(service))
+            )
+            .Where(name => state.FindVolume(name)?.Spec.IsPersistent != false)
+            .Distinct()
+            .Order(StringComparer.Ordinal)
+            .ToList();
+        return names.Count > 0 && stack.Preview is null ? names : null;
     }
 
     private static ServiceStatus ToStatus(Snapshot state, Service service, DateTimeOffset now)

@@ -3,9 +3,13 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Conditions;
 using Gantry.Manager.Features.Volumes;
+using Gantry.Manager.Orchestration.Planning.Conditions;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Backups;
+using Gantry.Model.Users;
 
 namespace Gantry.Manager.Features.Status;
 
@@ -62,21 +66,37 @@ internal sealed class StatusRoutes(
                 .ThenBy(stack => stack.Preview is not null)
             : state.GetPreviews(name).Where(stack => caller.CanSee(stack.Name)).Prepend(state.ResolveStack(name));
         var volumes = VolumeItemMapper.GetAll(state).ToLookup(volume => volume.Stack);
-        var backups = BackupPlan
-            .FindForServices(state, includesUnused: true)
-            .ToLookup(plan => plan.Service!.Id, plan => plan.Schedule);
+        var backups = BackupPlan.FindForServices(state, includesUnused: true).ToList();
+        var now = time.GetUtcNow();
+        var plans = backups.ToLookup(plan => plan.Stack);
+        var saved = backups
+            .Where(plan => plan.Schedule != BackupSettings.Off)
+            .SelectMany(plan => MountCoverage.GetSaved(plan.Service!, plan.Policy!))
+            .ToHashSet();
         return new StatusReport(
             [
                 .. stacks.Select(stack =>
-                    StackStatusMapper.ToStatus(state, stack, [.. volumes[stack.Name]], backups, time.GetUtcNow()) with
+                    StackStatusMapper.ToStatus(state, stack, [.. volumes[stack.Name]], [.. plans[stack.Name]], now) with
                     {
                         Requests = SumRequests(state, stack.Name),
+                        NotSaved = StackStatusMapper.ListNotSaved(state, stack, saved),
                     }
                 ),
             ],
             conditions.ReadFor(state, caller).FindAll(condition => name is null || (condition.Stack ?? name) == name)
-        );
+        )
+        {
+            Risks = caller is { Access: >= AccessLevel.Read, Stack: null } ? RiskFinder.Find(state) : [],
+            TokenExpiresAt = FindNearExpiry(state, caller, now),
+        };
     }
+
+    private static DateTimeOffset? FindNearExpiry(Snapshot state, Caller caller, DateTimeOffset now) =>
+        state.Credentials.FirstOrDefault(credential => credential.Id == caller.Credential)
+            is { Purpose: CredentialPurpose.Automation } token
+        && ClusterConditions.GetWarningTime(token.CreatedAt, token.ExpiresAt) < now
+            ? token.ExpiresAt
+            : null;
 
     private RequestPoint? SumRequests(Snapshot state, string stack) =>
         RequestPoint.Sum([

@@ -100,7 +100,7 @@ internal static class BackupRetention
     public static IEnumerable<string> FindWarnings(Snapshot state, StackSpec stack, bool isApproved, DateTimeOffset now)
     {
         var backups = state.GetAll<VolumeBackup>().ToLookup(backup => backup.Service);
-        var hasDefault = state.FindByName<BackupSettings>(BackupSettings.Name)?.VolumeSchedule is not null;
+        var hasDefault = state.FindByName<BackupSettings>(BackupSettings.Name)?.GetVolumeSchedule() is not null;
         foreach (var spec in stack.Services.Where(spec => hasDefault || spec.Backup is not null))
         {
             var name = $"{stack.Name}_{spec.Name}";

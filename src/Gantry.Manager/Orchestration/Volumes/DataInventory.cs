@@ -62,6 +62,10 @@ internal sealed class DataInventory
     /// <summary>Returns the backups of a volume's files, newest first.</summary>
     public IEnumerable<DataCopy> ListBackups(string volume) => _backups.Value[volume];
 
+    /// <summary>Returns the backups of a service's host folder, newest first. Others have the same path on other nodes.</summary>
+    public IEnumerable<DataCopy> ListBackups(Service service, string path) =>
+        ListBackups(path).Where(copy => copy.Backup!.BelongsTo(service.FullName));
+
     /// <summary>Returns the dumps of the services that write to a volume, newest first.</summary>
     public IEnumerable<DataCopy> ListDumps(string volume) => _dumps.Value[volume];
 
@@ -72,11 +76,13 @@ internal sealed class DataInventory
     public IEnumerable<DataCopy> ListCopies(string volume) =>
         ListOnNodes(volume).Concat(ListBackups(volume)).Concat(ListDumps(volume));
 
-    /// <summary>Returns the copies of all local volumes of a service, and its host folders.</summary>
+    /// <summary>Returns the copies of all local volumes of a service, and its host folders with their backups.</summary>
     public IEnumerable<DataCopy> ListCopies(Service service)
     {
         var volumes = _state.GetUses(service).Select(use => use.Volume.Name).Distinct();
-        return volumes.SelectMany(ListCopies).Concat(ListHostFolders(service));
+        var folders = ListHostFolders(service).ToList();
+        var saved = folders.Select(folder => folder.Name).Distinct().SelectMany(path => ListBackups(service, path));
+        return volumes.SelectMany(ListCopies).Concat(folders).Concat(saved);
     }
 
     /// <summary>Returns the folders of nodes that the service's slots use now.</summary>

@@ -14,9 +14,11 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
     private static readonly TimeSpan RecentBackupAge = TimeSpan.FromMinutes(15);
 
     /// <summary>Whether a backup must come first. A database that is down does not wait: the new image may be the repair.</summary>
-    public bool NeedsBackup => HasPolicy && IsInVolume && State.GetTasks(Service.Id).Any(task => task.IsInService);
+    public bool NeedsBackup => HasPolicy && CanBeSaved && State.GetTasks(Service.Id).Any(task => task.IsInService);
 
-    private bool IsInVolume => MountCoverage.GetDatabaseMounts(Service).Any(mount => mount.Type == MountType.Volume);
+    private bool CanBeSaved =>
+        MountCoverage.GetDatabaseMounts(Service).Any(mount => mount.Type == MountType.Volume)
+        || MountCoverage.GetSavedFolders(Service).Any();
 
     private bool HasPolicy
     {
@@ -24,7 +26,7 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
         {
             if (Service.FileSpec.Backup?.Schedule == BackupSettings.Off || Next.Backup?.Schedule == BackupSettings.Off)
                 return false;
-            var hasDefault = State.FindByName<BackupSettings>(BackupSettings.Name)?.VolumeSchedule is not null;
+            var hasDefault = State.FindByName<BackupSettings>(BackupSettings.Name)?.GetVolumeSchedule() is not null;
             return (hasDefault && !State.IsPreview(Service.Stack))
                 || Service.FileSpec.Backup is not null
                 || Next.Backup is not null;
@@ -96,7 +98,7 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
             return null;
 
         var start = $"{Service.FullName} gets image {Next.Container.Image}, which may convert its data";
-        if (!IsInVolume)
+        if (!CanBeSaved)
             return $"{start}. Gantry does not back up its host folder, so there is no way back unless you copy that first.";
         if (FindNewestBackup() is { } newest)
             return $"{start}. No backup is made first, because {(HasPolicy ? "it is not running" : "it has no backup policy")}. Its newest backup is {newest.Name}, from {newest.At:u}.";

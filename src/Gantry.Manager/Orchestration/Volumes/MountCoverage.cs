@@ -2,6 +2,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Backups;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Orchestration.Volumes;
 
@@ -36,9 +37,25 @@ internal static class MountCoverage
     public static IEnumerable<Mount> GetDatabaseMounts(Service service) =>
         GetStorageMounts(service).Where(mount => !mount.ReadOnly && DatabaseImage.MayBeIn(service.Container, mount));
 
-    /// <summary>Returns the names or templates of the volumes whose files a policy saves.</summary>
+    /// <summary>Like <see cref="GetDatabaseMounts"/>, but only the data directory if that is known.</summary>
+    public static List<Mount> GetDataMounts(Service service)
+    {
+        var mounts = GetDatabaseMounts(service).ToList();
+        return mounts.FindAll(mount => DatabaseImage.Find(service.Container, mount.Target) is not null) is [_, ..] known
+            ? known
+            : mounts;
+    }
+
+    /// <summary>Returns the host folders that backups save like volumes: those of a database that a node has on its own disk.</summary>
+    public static IEnumerable<string> GetSavedFolders(Service service) =>
+        service.HostFolders is { } local
+            ? GetDatabaseFolders(service).Intersect(local.Select(folder => folder.Path))
+            : [];
+
+    /// <summary>Returns the names or templates of the volumes and host folders whose files a policy saves.</summary>
     public static IReadOnlyList<string> GetSaved(Service service, VolumeBackupPolicy policy) =>
-        policy.Volumes ?? (policy.Dump is null ? [.. service.GetVolumes(service.Spec.Container)] : []);
+        policy.Volumes
+        ?? (policy.Dump is null ? [.. service.GetVolumes(service.Spec.Container), .. GetSavedFolders(service)] : []);
 
     /// <summary>Returns the volumes whose files the services' own policies save on a schedule.</summary>
     public static HashSet<string> GetScheduled(IEnumerable<Service> services)
@@ -50,26 +67,33 @@ internal static class MountCoverage
             var saved = GetSaved(service, policy);
 
             // Only a writer knows that its files need no pause.
-            scheduled.UnionWith(policy.NeedsPause() ? saved : saved.Intersect(GetWritten(service)));
+            scheduled.UnionWith(
+                policy.NeedsPause() ? saved : saved.Intersect(GetWritten(service).Concat(GetSavedFolders(service)))
+            );
         }
 
         return scheduled;
     }
 
-    /// <summary>Returns each writable host folder, with its service.</summary>
+    /// <summary>Returns each writable host folder that no backup can save, with its service.</summary>
     public static IEnumerable<string> ListHostFolders(Snapshot state)
     {
         foreach (var service in state.Services.Where(service => service is { IsRemoved: false, OneOffOf: null }))
         {
-            foreach (var path in HostPaths.GetWritable(service.FileSpec.Container))
+            foreach (var path in GetUnsavedFolders(service))
                 yield return $"{path} of {service.FullName}";
         }
     }
 
-    /// <returns>Null if the service writes to no host folder.</returns>
+    public static IEnumerable<string> GetUnsavedFolders(Service service) =>
+        HostPaths.GetWritable(service.FileSpec.Container).Except(GetSavedFolders(service));
+
+    /// <returns>Null if the service writes to no host folder but that of its database.</returns>
     public static string? DescribeHostFolders(Service service)
     {
-        var paths = HostPaths.GetWritable(service.FileSpec.Container).ToList();
+        // A standby copy has no host folder at all.
+        var saved = service.FileSpec.Standby is null ? GetDatabaseFolders(service) : [];
+        var paths = HostPaths.GetWritable(service.FileSpec.Container).Except(saved).ToList();
         if (paths.Count == 0)
             return null;
         return $"{service.FullName} writes to {string.Join(", ", paths)} on its node. Host folders are not saved by backups or standby copies: keep that data in a volume.";
@@ -78,10 +102,12 @@ internal static class MountCoverage
     /// <summary>Names what is left out of the services that seem to be protected.</summary>
     public static IEnumerable<string> FindWarnings(Snapshot state, StackSpec stack)
     {
-        var hasDefault = state.FindByName<BackupSettings>(BackupSettings.Name)?.VolumeSchedule is not null;
+        var settings = state.FindByName<BackupSettings>(BackupSettings.Name);
+        var hasDefault = settings?.GetVolumeSchedule() is not null;
+        var isAsked = hasDefault && !settings!.UsesDefault();
         var services = stack.Services.Select(spec => ToService(state, stack.Name, spec)).ToList();
         var folders = services
-            .Where(s => HasSchedule(s) || s.FileSpec.Standby is not null || (hasDefault && s.FileSpec.Backup is null))
+            .Where(s => HasSchedule(s) || s.FileSpec.Standby is not null || (isAsked && s.FileSpec.Backup is null))
             .Select(DescribeHostFolders)
             .OfType<string>();
         return hasDefault ? folders : folders.Concat(DescribeOmittedVolumes(services));
@@ -113,6 +139,15 @@ internal static class MountCoverage
                 yield return $"The backups of {service.FullName} do not have the files of {string.Join(", ", omitted)}. List them in x-gantry.backup.volumes, or run: gantry backup configure --volumes @daily";
         }
     }
+
+    // Only the node knows the values of other placeholders.
+    private static IEnumerable<string> GetDatabaseFolders(Service service) =>
+        GetDataMounts(service)
+            .Select(mount => mount.Source!)
+            .Intersect(HostPaths.GetUnshared(service.Spec))
+            .Where(path =>
+                !VolumeNameTemplate.Expand(path, slot: 1, node: null).Contains("{{", StringComparison.Ordinal)
+            );
 
     private static bool HasSchedule(Service service) => service.FileSpec.Backup is { Schedule: not BackupSettings.Off };
 

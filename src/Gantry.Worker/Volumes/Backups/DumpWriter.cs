@@ -1,6 +1,7 @@
 using System.Text;
 using Gantry.Host.Files;
 using Gantry.Model.Backups;
+using Gantry.Model.Nodes;
 using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
@@ -23,7 +24,7 @@ internal sealed class DumpWriter(IEngine engine, ContainerPauser pauser)
         Directory.CreateDirectory(folder).UnixFileMode = SearchableByAll;
         await using var file = File.Create(Path.Combine(folder, BackupSnapshot.DumpFile));
         File.SetUnixFileMode(file.SafeFileHandle, ReadableByAll);
-        var (output, errors) = (new DiskReserveStream(file, new DriveInfo(folder), share: 1), "");
+        var (output, errors) = (new DiskReserveStream(file, new DriveInfo(folder), DiskBudget.Background), "");
 
         var request = new CreateExecRequest(dump.Command) { AttachStdout = true, AttachStderr = true };
         var exec = await pauser.CreateExecAsync(dump.ContainerId, request, ct);

@@ -6,7 +6,7 @@ using Gantry.Worker.Tasks;
 namespace Gantry.Worker.Volumes.Backups;
 
 /// <summary>Runs <see cref="NodeCommand.HoldSnapshot"/>: this node's part in the snapshot of a stack. See decision 0072.</summary>
-internal sealed class HeldSnapshots(TaskRunnerContext context, TimeProvider time)
+internal sealed class HeldSnapshots(TaskRunnerContext context, string workFolder, TimeProvider time)
 {
     private readonly ConcurrentDictionary<int, Held> _held = new();
 
@@ -46,12 +46,12 @@ internal sealed class HeldSnapshots(TaskRunnerContext context, TimeProvider time
 
     private async Task RunStepsAsync(NodeCommand.HoldSnapshot command, Stream stream, CancellationToken ct)
     {
-        var found = await Task.WhenAll(command.Names.Select(name => context.Volumes.GetCurrentAsync(name, ct)));
+        var found = await new BackupFolderFinder(context, workFolder).FindAsync(command.Names, ct);
         using var copies = new VolumeSnapshotSet(context.VolumeContents.Pauser, context.ClusterId, time)
         {
             Parents = command.Parents,
         };
-        if (await copies.TryStartAsync(found, ct) is { } obstacle)
+        if (await copies.TryStartAsync(command.Names, found, ct) is { } obstacle)
             throw new IOException(obstacle);
         if (!await EndStepAsync(stream, ct))
             return;

@@ -7,7 +7,7 @@ using Gantry.Model.Ids;
 
 namespace Gantry.Worker.Volumes.Backups;
 
-/// <summary>Lets this node's restic reach a repository: in S3 directly, and on the leader through the node's own link.</summary>
+/// <summary>Lets this node's restic reach a repository: directly, or on the leader through the node's own link.</summary>
 /// <param name="getNode">Returns the node whose certificate the link uses; null in the process of a single manager.</param>
 /// <param name="connect">Opens a connection for HTTP/1.1 to the leader's API.</param>
 internal sealed class RepositoryConnector(

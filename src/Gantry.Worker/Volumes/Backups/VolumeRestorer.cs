@@ -1,6 +1,8 @@
 using Gantry.Host.Files;
 using Gantry.Host.Processes;
 using Gantry.Host.Restic;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 using Gantry.Wire;
 using Gantry.Worker.Tasks;
@@ -25,29 +27,52 @@ internal sealed class VolumeRestorer(
     public Task<IReadOnlyList<string>> RunAsync(CancellationToken ct) =>
         _volumes.Transfers.RunAsync<IReadOnlyList<string>>([.. command.Specs.Select(spec => spec.Name)], async () =>
         {
-            var staging = new StagingVolume(context.Engine, _volumes, command.Specs[0].Name);
+            var parts = command.Specs.Zip(command.Snapshots).ToLookup(part => HostPaths.IsPath(part.First.Name));
+            var folders = parts[true].Select(part => new HostFolderInstaller(part.First.Name, context, time)).ToList();
             try
             {
-                using var folder = new ScratchFolder(
-                    VolumeFolder.Find(await staging.CreateAsync(ct))?.DataPath ?? restic.WorkFolder
-                );
-                var restored = new List<string>();
-                foreach (var snapshot in command.Snapshots)
-                    restored.Add(await DownloadAsync(snapshot, Path.Combine(folder.Path, $"{restored.Count}"), ct));
-                Failpoint.Hit("restore.downloaded");
-                if (command.Path is { } path && await _volumes.FindAsync(command.Specs[0].Name, ct) is not null)
-                    await InstallEntryAsync(command.Specs[0], restored[0], path, ct);
-                else
-                    _notes.AddRange(await _installer.InstallAsync(command.Specs, restored, mustBePlain: false, ct));
+                foreach (var (folder, (_, snapshot)) in folders.Zip(parts[true]))
+                    await DownloadAsync(snapshot, await folder.PrepareAsync(ct), ct);
+                if (parts[false].Any())
+                    await RestoreVolumesAsync(
+                        [.. parts[false].Select(part => part.First)],
+                        parts[false].Select(part => part.Second),
+                        ct
+                    );
+                foreach (var folder in folders)
+                    _notes.Add(await folder.InstallAsync());
             }
             finally
             {
-                _notes.Add(await staging.TryRemoveAsync());
-                _volumes.RequestReport();
+                folders.ForEach(folder => folder.Dispose());
             }
 
             return [.. _notes.OfType<string>()];
         });
+
+    private async Task RestoreVolumesAsync(List<VolumeSpec> specs, IEnumerable<string> snapshots, CancellationToken ct)
+    {
+        var staging = new StagingVolume(context.Engine, _volumes, specs[0].Name);
+        try
+        {
+            using var folder = new ScratchFolder(
+                VolumeFolder.Find(await staging.CreateAsync(ct))?.DataPath ?? restic.WorkFolder
+            );
+            var restored = new List<string>();
+            foreach (var snapshot in snapshots)
+                restored.Add(await DownloadAsync(snapshot, Path.Combine(folder.Path, $"{restored.Count}"), ct));
+            Failpoint.Hit("restore.downloaded");
+            if (command.Path is { } path && await _volumes.FindAsync(specs[0].Name, ct) is not null)
+                await InstallEntryAsync(specs[0], restored[0], path, ct);
+            else
+                _notes.AddRange(await _installer.InstallAsync(specs, restored, mustBePlain: false, ct));
+        }
+        finally
+        {
+            _notes.Add(await staging.TryRemoveAsync());
+            _volumes.RequestReport();
+        }
+    }
 
     // restic takes patterns.
     private static string Escape(string path) =>
@@ -74,7 +99,7 @@ internal sealed class VolumeRestorer(
         {
             OnProgress = progress =>
             {
-                DiskReserve.ThrowIfUsedUp(disk, bytes: 0);
+                DiskBudget.Deploy.ThrowIfExceeded(disk, bytes: 0);
                 return restic.OnProgress(progress);
             },
         };

@@ -1,6 +1,8 @@
 using Gantry.Host.Files;
 using Gantry.Host.Restic;
+using Gantry.Model.Api;
 using Gantry.Model.Backups;
+using Gantry.Model.Nodes;
 using Gantry.Wire;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Tasks;
@@ -32,45 +34,76 @@ internal sealed class VolumeUploader(
                 await UploadAsync(restic, dump.Name, SnapshotTag.Dump, new Source(folder.Path), ct);
             }
 
-            var found = await Task.WhenAll(command.Names.Select(name => context.Volumes.GetCurrentAsync(name, ct)));
+            var found = await new BackupFolderFinder(context, restic.WorkFolder).FindAsync(command.Names, ct);
+            VolumeFolder[] plain = [.. found.OfType<VolumeFolder>()];
+            await ThrowIfTooLargeAsync(plain, ct);
             if (command.Snapshot is { } id)
             {
-                foreach (var volume in found)
-                    await snapshots.ReadAsync(id, volume.Name, (copy, parent) =>
-                        UploadCopyAsync(volume, copy, parent, ct)
-                    );
+                foreach (var name in command.Names)
+                    await snapshots.ReadAsync(id, name, (copy, parent) => UploadCopyAsync(copy, parent, ct));
                 return null;
             }
 
             return found is [] ? null
-                : found.All(volume => VolumeFolder.Find(volume) is { HasPlainData: true })
-                    ? await SavePlainAsync(found, ct)
+                : plain.Length == found.Length ? await SavePlainAsync(plain, ct)
                 : await SaveThroughEngineAsync(found, ct);
         });
 
-    private async Task<string?> SavePlainAsync(VolumeDetails[] found, CancellationToken ct)
+    private async Task ThrowIfTooLargeAsync(VolumeFolder[] found, CancellationToken ct)
     {
-        if (await (command.MaxPause is null ? TrySaveLiveAsync(found, ct) : TrySaveIdleAsync(found, ct)))
+        // Measuring reads the status of every file.
+        var atMost = found
+            .Select(volume => new DriveInfo(volume.DataPath))
+            .Sum(disk => disk.TotalSize - disk.TotalFreeSpace);
+        if (command.MaxBytes is not { } limit || atMost <= limit)
+            return;
+        var bytes = await BlockingStream.RunAsync(
+            Stream.Null,
+            _ => found.Sum(volume => VolumeInspector.Measure(volume, omits: null, ct).Bytes),
+            ct
+        );
+        if (bytes > limit)
+            throw new IOException(
+                $"It was not started, because the manager's disk lacks {ByteSizeFormatter.Format(bytes - limit)} for it. Free some space, or use a bucket: gantry backup configure --s3 URL"
+            );
+    }
+
+    private async Task<string?> SavePlainAsync(VolumeFolder[] found, CancellationToken ct)
+    {
+        // restic saves a folder under its own name, and only that of a volume is the same everywhere.
+        var canReadInPlace = !found.Any(volume => volume.IsHostFolder);
+        if (
+            canReadInPlace
+            && await (command.MaxPause is null ? TrySaveLiveAsync(found, ct) : TrySaveIdleAsync(found, ct))
+        )
             return null;
+
         using var copies = new VolumeSnapshotSet(Pauser, context.ClusterId, time) { Parents = command.Parents };
-        if (await copies.TryCreateAsync(found, command.MaxPause, ct) is not { } obstacle)
+        if (await copies.TryCreateAsync(command.Names, found, command.MaxPause, ct) is not { } obstacle)
         {
-            foreach (var (volume, copy) in found.Zip(copies.Snapshots))
-                await UploadCopyAsync(volume, copy, command.Parents.GetValueOrDefault(volume.Name), ct);
+            foreach (var copy in copies.Snapshots)
+                await UploadCopyAsync(copy, command.Parents.GetValueOrDefault(copy.Original.Name), ct);
             return null;
         }
 
+        if (!canReadInPlace)
+            throw new IOException($"A host folder is saved from a copy. {obstacle} Free some space.");
         if (command.MaxPause is not { } limit)
             throw new IOException(
                 $"On this node, restic cannot safely read a volume that is in use. {obstacle} Free some space, or set 'pause: true'."
+            );
+        if (command.AvoidsLongPause)
+            throw new IOException(
+                $"{obstacle} Free some space, or give the service an x-gantry.backup, which allows a longer pause."
             );
         await SaveInTwoPassesAsync(found, limit, ct);
         return $"The containers were paused while the last changes were uploaded. {obstacle}";
     }
 
-    private async Task UploadCopyAsync(VolumeDetails volume, VolumeSnapshot copy, string? parent, CancellationToken ct)
+    private async Task UploadCopyAsync(VolumeSnapshot copy, string? parent, CancellationToken ct)
     {
-        var (folder, files) = (VolumeFolder.GetPlain(volume).ParentPath, copy.ListFiles());
+        var volume = copy.Original;
+        var (folder, files) = (volume.ParentPath, copy.ListFiles());
         // Whatever makes this upload fail, the next one does not depend on the last backup.
         BackupIndex.Delete(folder);
         var snapshot = files.Exists(file => file.IsOmitted)
@@ -113,9 +146,9 @@ internal sealed class VolumeUploader(
     }
 
     /// <returns>Writes the index, which is true only if the volume has stayed idle.</returns>
-    private async Task<Action> UploadIdleAsync(VolumeDetails volume, Source source, CancellationToken ct)
+    private async Task<Action> UploadIdleAsync(VolumeFolder volume, Source source, CancellationToken ct)
     {
-        using var root = VolumeFolder.GetPlain(volume).OpenData();
+        using var root = volume.OpenData();
         var files = await BlockingStream.RunAsync(Stream.Null, _ => BackupIndex.ListSettled(root, ct), ct);
         // A parent that was made from a copy has other inodes.
         source = source with
@@ -127,12 +160,11 @@ internal sealed class VolumeUploader(
     }
 
     /// <returns>False if the kernel cannot keep restic from following the links that a container makes meanwhile.</returns>
-    private async Task<bool> TrySaveLiveAsync(VolumeDetails[] found, CancellationToken ct)
+    private async Task<bool> TrySaveLiveAsync(VolumeFolder[] found, CancellationToken ct)
     {
         foreach (var volume in found)
         {
-            var folder = VolumeFolder.GetPlain(volume);
-            using var view = LinkFreeView.TryOpen(folder.ParentPath);
+            using var view = LinkFreeView.TryOpen(volume.ParentPath);
             if (view is null)
                 return false;
             var source = await FlushAsync(volume, ct);
@@ -145,9 +177,9 @@ internal sealed class VolumeUploader(
 
     /// <summary>Saves volumes that nothing writes to. They show one moment without a copy or a pause.</summary>
     /// <returns>False if one has changed shortly before, or meanwhile. The next snapshots then replace these.</returns>
-    private async Task<bool> TrySaveIdleAsync(VolumeDetails[] found, CancellationToken ct)
+    private async Task<bool> TrySaveIdleAsync(VolumeFolder[] found, CancellationToken ct)
     {
-        var idle = new List<(VolumeDetails Volume, Source Source, UInt128 Digest)>();
+        var idle = new List<(VolumeFolder Volume, Source Source, UInt128 Digest)>();
         foreach (var volume in found)
         {
             var source = await FlushAsync(volume, ct);
@@ -179,7 +211,7 @@ internal sealed class VolumeUploader(
         return true;
     }
 
-    private async Task SaveInTwoPassesAsync(VolumeDetails[] found, TimeSpan limit, CancellationToken ct)
+    private async Task SaveInTwoPassesAsync(VolumeFolder[] found, TimeSpan limit, CancellationToken ct)
     {
         var sources = new List<Source>();
         foreach (var volume in found)
@@ -228,57 +260,64 @@ internal sealed class VolumeUploader(
             await TouchAsync(volume, source, ct);
     }
 
-    private async Task<string?> SaveThroughEngineAsync(VolumeDetails[] found, CancellationToken ct)
+    /// <param name="found">One for each name: null if only Docker can read its files.</param>
+    private async Task<string?> SaveThroughEngineAsync(VolumeFolder?[] found, CancellationToken ct)
     {
         using var folder = new ScratchFolder(restic.WorkFolder);
         await Pauser.RunAsync(command.Names, command.MaxPause, pause => CopyAllAsync(pause.Ended), ct);
-        foreach (var volume in found)
-            await UploadAsync(restic, volume.Name, SnapshotTag.Volume, new Source($"{folder.Path}/{volume.Name}"), ct);
+        foreach (var (index, name) in command.Names.Index())
+            await UploadAsync(restic, name, SnapshotTag.Volume, new Source($"{folder.Path}/{index}"), ct);
         return command.MaxPause is null
             ? null
             : "The containers were paused while all files were copied, because only Docker can read them.";
 
         async Task CopyAllAsync(CancellationToken token)
         {
-            foreach (var volume in found)
+            foreach (var (index, name) in command.Names.Index())
             {
-                var copy = Directory.CreateDirectory($"{folder.Path}/{volume.Name}/{ResticClient.DataFolder}");
+                var copy = Directory.CreateDirectory($"{folder.Path}/{index}/{ResticClient.DataFolder}");
                 using var root = FolderHandle.Open(copy.FullName);
-                await context.VolumeContents.ReadAsync(
-                    volume,
-                    tar =>
-                        BlockingStream.RunAsync(
-                            new DiskReserveStream(tar, new DriveInfo(folder.Path), share: 1),
-                            archive => new FolderTarReader(archive).Extract(root, token),
+                using var original = found[index]?.OpenData();
+                await (
+                    original is null
+                        ? context.VolumeContents.ReadAsync(
+                            await context.Volumes.GetCurrentAsync(name, token),
+                            ExtractAsync,
                             token
-                        ),
-                    token
+                        )
+                        : FolderTarWriter.PipeAsync(original, ExtractAsync, token)
                 );
+
+                Task ExtractAsync(Stream tar) =>
+                    BlockingStream.RunAsync(
+                        new DiskReserveStream(tar, new DriveInfo(folder.Path), DiskBudget.Background),
+                        archive => new FolderTarReader(archive).Extract(root, token),
+                        token
+                    );
             }
         }
     }
 
-    private Task<Source> FlushAsync(VolumeDetails volume, CancellationToken ct) =>
+    private Task<Source> FlushAsync(VolumeFolder volume, CancellationToken ct) =>
         BlockingStream.RunAsync(
             Stream.Null,
             _ =>
             {
-                var folder = VolumeFolder.GetPlain(volume);
-                using var root = folder.OpenData();
+                using var root = volume.OpenData();
 
                 // The kernel takes the times of files from this clock.
                 var flushedAt = FileTimes.Flush(root, TimeProvider.System);
                 var parent = flushedAt == FileTimes.Unreliable ? null : command.Parents.GetValueOrDefault(volume.Name);
-                return new Source(folder.ParentPath, Parent: parent, FlushedAt: flushedAt);
+                return new Source(volume.ParentPath, Parent: parent, FlushedAt: flushedAt);
             },
             ct
         );
 
-    private static async Task<UInt128?> FindDigestAsync(VolumeDetails volume, Source source, CancellationToken ct)
+    private static async Task<UInt128?> FindDigestAsync(VolumeFolder volume, Source source, CancellationToken ct)
     {
         if (source.FlushedAt == FileTimes.Unreliable)
             return null;
-        using var root = VolumeFolder.GetPlain(volume).OpenData();
+        using var root = volume.OpenData();
         return await BlockingStream.RunAsync(
             Stream.Null,
             _ => FileTimes.FindSettledDigest(root, source.FlushedAt, ct),
@@ -286,11 +325,11 @@ internal sealed class VolumeUploader(
         );
     }
 
-    private static async Task TouchAsync(VolumeDetails volume, Source source, CancellationToken ct)
+    private static async Task TouchAsync(VolumeFolder volume, Source source, CancellationToken ct)
     {
         if (source.FlushedAt == FileTimes.Unreliable)
             return;
-        using var root = VolumeFolder.GetPlain(volume).OpenData();
+        using var root = volume.OpenData();
         await BlockingStream.RunAsync(Stream.Null, _ => FileTimes.TouchUnsettled(root, source.FlushedAt, ct), ct);
     }
 

@@ -1,5 +1,6 @@
 using Gantry.Host.Files;
 using Gantry.Host.Processes;
+using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
 using Gantry.Wire;
 using Gantry.Worker.Volumes.Files;
@@ -146,7 +147,7 @@ internal sealed class StandbyTarget(NodeVolumeProvisioner volumes, TimeProvider 
             await stream.WriteMessageAsync(new VolumeOperationResult(), ct);
             var blocks = new ChunkedStreamReader(stream);
             await BlockingStream.RunAsync(
-                new DiskReserveStream(blocks, disk, share: 1),
+                new DiskReserveStream(blocks, disk, DiskBudget.Background),
                 pass => copies.ForEach(copy => isFinal = copy.ReceivePass(pass, number, command.IsIncremental, ct)),
                 ct
             );
@@ -154,7 +155,7 @@ internal sealed class StandbyTarget(NodeVolumeProvisioner volumes, TimeProvider 
         }
 
         // Changes that cannot be applied to their end would leave no whole copy.
-        DiskReserve.ThrowIfUsedUp(disk, copies.Sum(copy => copy.MeasureChanges()));
+        DiskBudget.Background.ThrowIfExceeded(disk, copies.Sum(copy => copy.MeasureChanges()));
         foreach (var copy in copies)
             copy.State = copy.State with { Received = command.SyncedAt };
     }

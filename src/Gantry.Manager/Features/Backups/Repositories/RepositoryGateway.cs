@@ -19,7 +19,7 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Gantry.Manager.Features.Backups.Repositories;
 
 /// <summary>
-/// Gives a node access to a repository for one call. One on this manager is served by restic's REST protocol, version 2
+/// Gives a node access to a repository for one call. A worker gets no access key, but restic's REST protocol, version 2
 /// (source: its manual, "REST Backend"): the node can add files to it, and can delete or change none but locks.
 /// </summary>
 internal sealed class RepositoryGateway(
@@ -29,6 +29,8 @@ internal sealed class RepositoryGateway(
     ServerRuntimeStatus server
 ) : IApiRoutes
 {
+    public const string StoreFailure = "The manager could not store the backup.";
+
     /// <summary>restic's packs have about 16 MiB.</summary>
     private const long MaxFileBytes = 256 << 20;
 
@@ -71,24 +73,32 @@ internal sealed class RepositoryGateway(
     {
         if (FindProblem(attempt.State, repository, node) is { } problem)
             throw new NodeOperationException(problem);
-        var (access, grant) = (repositories.GetAccess(repository), new Grant(node, repository, isWritable));
-        if (repository.Manager is not null && repositories.CanOpen(repository))
-            access = access with { NameOnLeader = repository.Name };
+        var access = repositories.GetAccess(repository);
+        if (IsDirect(attempt.State, repository, node))
+            return await SendAsync(access);
+
+        using var open = await repositories.OpenAsync(repository, ct);
+        var grant = new Grant(node, open, isWritable);
         _grants[grant] = true;
         try
         {
-            var result = await attempt.SendAsync(node, createCommand(access), ct);
-            await attempt.ReportAsync(progress: null, ct);
-            return result;
+            return await SendAsync(access with { NameOnLeader = repository.Name, Credentials = null });
         }
         catch (NodeOperationException ex) when (grant.Problem is not null)
         {
             // restic shows only the status of a response.
-            throw new NodeOperationException($"The manager could not store the backup. {grant.Problem}", ex);
+            throw new NodeOperationException($"{StoreFailure} {grant.Problem}", ex);
         }
         finally
         {
             _grants.TryRemove(grant, out _);
+        }
+
+        async Task<T> SendAsync(RepositoryAccess given)
+        {
+            var result = await attempt.SendAsync(node, createCommand(given), ct);
+            await attempt.ReportAsync(progress: null, ct);
+            return result;
         }
     }
 
@@ -97,6 +107,10 @@ internal sealed class RepositoryGateway(
         repositories.CanOpen(repository) || repository.Manager == node
             ? null
             : RepositoryProvider.DescribeOtherManager(state, repository);
+
+    // A manager has all keys anyway.
+    private bool IsDirect(Snapshot state, BackupRepository repository, NodeId node) =>
+        repository.S3 is null ? !repositories.CanOpen(repository) : state.Find(node) is { IsManager: true };
 
     private static bool MayChange(string method, string type) =>
         HttpMethods.IsPost(method) ? type != OpenRepository.Keys : type == OpenRepository.Locks;
@@ -149,7 +163,9 @@ internal sealed class RepositoryGateway(
     private Grant GetGrant(HttpContext http)
     {
         var (node, repository) = (http.Caller.Node ?? server.NodeId(), http.GetRouteText("repository"));
-        return _grants.Keys.Where(g => g.Node == node && g.Repository.Name == repository).MaxBy(g => g.IsWritable)
+        return _grants
+            .Keys.Where(g => g.Node == node && g.Repository.Record.Name == repository)
+            .MaxBy(g => g.IsWritable)
             ?? throw ApiProblemFactory.CreateForbidden("This node has no work for that repository.");
     }
 
@@ -158,19 +174,23 @@ internal sealed class RepositoryGateway(
         var method = http.Request.Method;
         var (type, name) = (http.GetRouteText("type"), http.Request.RouteValues["file"] as string);
         var grant = GetGrant(http);
-        var folder = $"{repositories.GetFolder(grant.Repository.Stack)}/{type}";
+        var folder = $"{grant.Repository.Folder}/{type}";
         var path = FindPath(folder, type, name);
+        var s3 = grant.Repository.Storage as S3BackupStorage;
+        var target = (IBackupStorage?)s3 ?? storage;
         if (HttpMethods.IsGet(method) || HttpMethods.IsHead(method))
             await (
-                path is null
-                    ? WriteListAsync(http.Response, await storage.ListAsync(folder, ct), ct)
-                    : SendFileAsync(http, path, ct)
+                path is null ? WriteListAsync(http.Response, await target.ListAsync(folder, ct), ct)
+                : s3 is null ? SendFileAsync(http, path, ct)
+                : SendObjectAsync(http, s3, path, ct)
             );
         else if (!grant.IsWritable || name is null || !MayChange(method, type))
             throw ApiProblemFactory.CreateForbidden("A node can only add to a repository.");
         else
             await (
-                HttpMethods.IsPost(method) ? ReceiveFileAsync(http, grant, path!, ct) : storage.DeleteAsync(path!, ct)
+                HttpMethods.IsPost(method)
+                    ? ReceiveFileAsync(http, grant, target, path!, ct)
+                    : target.DeleteAsync(path!, ct)
             );
     }
 
@@ -181,14 +201,35 @@ internal sealed class RepositoryGateway(
         await TypedResults.Stream(await storage.OpenAsync(path, ct), enableRangeProcessing: true).ExecuteAsync(http);
     }
 
+    private static async Task SendObjectAsync(HttpContext http, S3BackupStorage s3, string path, CancellationToken ct)
+    {
+        var part = await s3.FindPartAsync(path, http.Request.Headers.Range, ct)
+            ?? throw ApiProblemFactory.CreateNotFound("The repository has no such file.");
+        await using var content = part.Content;
+        http.Response.ContentLength = part.Bytes;
+        if (part.Range is { } range)
+            (http.Response.StatusCode, http.Response.Headers.ContentRange) = (
+                StatusCodes.Status206PartialContent,
+                range
+            );
+        if (HttpMethods.IsGet(http.Request.Method))
+            await content.CopyToAsync(http.Response.Body, ct);
+    }
+
     // The name is the hash of the content, so an upload can replace a file only with itself.
-    private async Task ReceiveFileAsync(HttpContext http, Grant grant, string path, CancellationToken ct)
+    private static async Task ReceiveFileAsync(
+        HttpContext http,
+        Grant grant,
+        IBackupStorage target,
+        string path,
+        CancellationToken ct
+    )
     {
         if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
             limit.MaxRequestBodySize = MaxFileBytes;
         try
         {
-            await storage.WriteAsync(path, CopyAsync, ct);
+            await target.WriteAsync(path, CopyAsync, ct);
         }
         catch (BackupException ex) when (!http.RequestAborted.IsCancellationRequested)
         {
@@ -208,11 +249,11 @@ internal sealed class RepositoryGateway(
         }
     }
 
-    private sealed class Grant(NodeId node, BackupRepository repository, bool isWritable)
+    private sealed class Grant(NodeId node, OpenRepository repository, bool isWritable)
     {
         public NodeId Node => node;
 
-        public BackupRepository Repository => repository;
+        public OpenRepository Repository => repository;
 
         public bool IsWritable => isWritable;
 

@@ -355,7 +355,9 @@ internal sealed class RepositoryProvider(
     private async Task<OpenRepository> OpenAsync(BackupRepository record, RepositoryAccess access, CancellationToken ct)
     {
         var restic = await program.OpenAsync(access, ct);
-        IBackupStorage storage = record.S3 is { } s3 ? new S3BackupStorage(s3, access.Credentials!) : storages.Local;
+        IBackupStorage storage = record.S3 is { } s3
+            ? new S3BackupStorage(s3, access.Credentials!)
+            : storages.Local.WithSmallReserve();
         var root = GetRoot(record.Original ?? store.Current.Settings.ClusterId);
         return new OpenRepository(record, storage, $"{root}/{record.Stack}", restic);
     }

@@ -2,6 +2,7 @@ using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Backups;
+using Gantry.Model.Services;
 
 namespace Gantry.Manager.Features.Backups.Restores;
 
@@ -36,7 +37,13 @@ internal sealed record BackupSelection(VolumeBackup Backup, List<BackupSnapshot>
         var newest = matches
             .Where(pair => pair.Backup.CreatedAt <= at || pair.Backup.Id == name)
             .OrderByDescending(pair => pair.Backup.CreatedAt)
-            .DistinctBy(pair => (pair.Snapshot.Volume, pair.Backup.CopyName))
+            .DistinctBy(pair =>
+                (
+                    pair.Snapshot.Volume,
+                    pair.Backup.CopyName,
+                    HostPaths.IsPath(pair.Snapshot.Volume) ? pair.Backup.GetPlanId().Target : ""
+                )
+            )
             .ToList();
         if (newest is [])
             throw ApiProblemFactory.CreateNotFound(
@@ -56,6 +63,15 @@ internal sealed record BackupSelection(VolumeBackup Backup, List<BackupSnapshot>
         string Rename(VolumeBackup backup, string volume) =>
             newName is null ? volume
             : isOneVolume ? newName
-            : $"{newName}_{(volume.StartsWith($"{backup.Stack}_", StringComparison.Ordinal) ? volume[(backup.Stack.Length + 1)..] : volume)}";
+            : $"{newName}_{GetShortName(backup, volume)}";
+    }
+
+    private static string GetShortName(VolumeBackup backup, string volume)
+    {
+        if (HostPaths.IsPath(volume))
+            return string.Concat(volume.Trim('/').Select(c => char.IsAsciiLetterOrDigit(c) ? c : '-'));
+        return volume.StartsWith($"{backup.Stack}_", StringComparison.Ordinal)
+            ? volume[(backup.Stack.Length + 1)..]
+            : volume;
     }
 }

@@ -7,6 +7,7 @@ using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
+using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 using Gantry.Wire;
 
@@ -41,7 +42,7 @@ internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspec
     {
         var input = attempt.Operation.Restore!;
         var node = attempt.NodeId;
-        var names = input.Volumes;
+        var names = input.Volumes.Where(name => !HostPaths.IsPath(name)).ToList();
 
         // The services may have written to the restored data since an earlier attempt.
         try
@@ -76,7 +77,13 @@ internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspec
                         throw new NodeOperationException(problem) { IsTransient = true };
                 }
 
-                var restored = input.Path is { } path ? $"/{path} in {names[0]}" : string.Join(", ", names);
+                foreach (var folder in input.Volumes.Except(names))
+                {
+                    if (state.FindBackup(input.Backup) is { } saved)
+                        HostFolderRestoreRules.Complete(change.Tx, saved, folder, state.Find(node)!);
+                }
+
+                var restored = input.Path is { } path ? $"/{path} in {names[0]}" : string.Join(", ", input.Volumes);
                 change.RecordEvent(
                     EventType.VolumeRestored,
                     $"{change.Actor} restored {restored} on node {state.GetNodeName(node)} from backup {input.Backup}.",

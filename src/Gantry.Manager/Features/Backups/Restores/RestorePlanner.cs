@@ -11,6 +11,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
+using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.Backups.Restores;
@@ -103,6 +104,8 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
             selection.Backup,
             selection.Targets.Find(t => state.FindVolume(t) is { Homes.Count: > 0 }) ?? selection.Targets[0]
         );
+        if (HostFolderRestoreRules.FindNode(state, backup, target) is { } owner)
+            return owner;
         var origin = state.FindNode(backup.Node);
         if (state.FindVolume(target) is not { Homes: [_, ..] homes } volume)
             return state
@@ -139,10 +142,11 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
             return $"'{request.Path}' is not a path in a volume. Write it from the volume's root, for example uploads/logo.png.";
         return selection
             .Targets.Select(name =>
-                request.As is null
-                    ? CopyRules.FindRestoreProblem(state, name)
-                        ?? FindReplacementProblem(state, name, node, request.Path, isAlone)
-                    : FindNameProblem(state, name)
+                request.As is not null ? FindNameProblem(state, name)
+                : HostPaths.IsPath(name)
+                    ? HostFolderRestoreRules.FindProblem(state, selection.Backup, name, request.Path)
+                : CopyRules.FindRestoreProblem(state, name)
+                    ?? FindReplacementProblem(state, name, node, request.Path, isAlone)
             )
             .FirstOrDefault(problem => problem is not null);
     }

@@ -142,11 +142,11 @@ internal sealed class BuildRun(
             owner,
             id =>
                 BuilderSpec.Create(
+                    tx.State,
                     $"gantry-build-{id.Value.Shown}",
                     source.Stack,
                     node,
-                    usages.GetUsage(node),
-                    tx.State.Settings
+                    usages.GetUsage(node)
                 ),
             request: null
         );

@@ -1,3 +1,4 @@
+using Gantry.Manager.State;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
@@ -23,20 +24,20 @@ internal static class BuilderSpec
     private const int FirstToBeKilled = 1000;
 
     /// <param name="usage">What the node uses now.</param>
-    public static ServiceSpec Create(
-        string name,
-        string stack,
-        Node node,
-        NodeResourceUsage usage,
-        ClusterSettings settings
-    )
+    public static ServiceSpec Create(Snapshot state, string name, string stack, Node node, NodeResourceUsage usage)
     {
+        var (settings, budget) = (state.Settings, GetBudget(state, stack));
         var memory = settings.BuildMemoryBytes > 0 ? settings.BuildMemoryBytes : ChooseMemory(node, usage);
         var container = new ContainerSpec(settings.BuilderImage ?? ClusterBuild.DefaultBuilderImage)
         {
             Entrypoint = BuilderScripts.GetCommand("start"),
             Command = [],
             User = "0",
+            Environment = new Dictionary<string, string>
+            {
+                ["RESERVE_DIVISOR"] = $"{budget.Divisor}",
+                ["MAX_RESERVE_BYTES"] = $"{budget.MaxReserveBytes}",
+            },
             HealthCheck = new HealthCheck(["NONE"]),
             // With cgroup v2, runc reads the device filters of each step. Before Linux 6.9, that needs NET_ADMIN.
             CapAdd = ["SYS_ADMIN", "NET_ADMIN"],
@@ -57,6 +58,9 @@ internal static class BuilderSpec
             Placement = Placement.Anywhere with { Constraints = [FormatConstraint(node)] },
         };
     }
+
+    public static DiskBudget GetBudget(Snapshot state, string stack) =>
+        state.IsPreview(stack) ? DiskBudget.Background : DiskBudget.Deploy;
 
     public static bool RunsOn(Service job, Node node) =>
         job.Spec.Placement.Constraints.Contains(FormatConstraint(node));

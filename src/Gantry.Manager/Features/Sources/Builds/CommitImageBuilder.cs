@@ -5,6 +5,7 @@ using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 
@@ -80,13 +81,14 @@ internal sealed class CommitImageBuilder(
         var manifest = ManifestParser.Parse(repository, json, contentType: null, now: default);
         var digests = manifest.GetBlobs().Skip(1).Select(blob => blob.Digest).ToList();
         builder.Exported.UnionWith(digests);
+        var budget = BuilderSpec.GetBudget(store.Current, stack);
 
         leases.BeginUpload(repository);
         try
         {
             foreach (var digest in digests.Where(digest => leases.TryHold(repository, digest) is null))
             {
-                using var writer = blobs.CreateWriter();
+                using var writer = blobs.CreateWriter(budget);
                 await builder.ReadBlobAsync(
                     digest,
                     blob => writer.AppendAsync(blob, store.Current.Settings.RegistryMaxBytes, ct),

@@ -38,10 +38,11 @@ until [ -S /run/containerd/containerd.sock ] || [ -e /run/engine-ended ]; do sle
 [ -e /run/engine-ended ] || run_daemon dockerd --containerd /run/containerd/containerd.sock --bridge none --iptables=false --ip6tables=false --ip-forward=false --userland-proxy=false &
 engine=$!
 
-# The services of the node keep a twentieth of the disk, from 256 MiB to 5 GiB, and a hundredth of its inodes.
+# The services of the node keep the reserve of the disk budget, at least 256 MiB, and a hundredth of the inodes.
 is_disk_full() {
   stat -f -c '%S %b %a %c %d' /var/lib/docker |
-    awk '{ free = $1 * $3; exit !(free < 268435456 || (free < 5368709120 && $3 < $2 / 20) || $5 < $4 / 100) }'
+    awk -v divisor="$RESERVE_DIVISOR" -v limit="$MAX_RESERVE_BYTES" \
+      '{ free = $1 * $3; exit !(free < 268435456 || (free < limit + 0 && $3 < $2 / divisor) || $5 < $4 / 100) }'
 }
 
 while true; do

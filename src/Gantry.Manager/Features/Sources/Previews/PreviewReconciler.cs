@@ -2,6 +2,7 @@ using System.Text.Json;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Nodes;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 
@@ -124,6 +125,11 @@ internal static class PreviewReconciler
             return $"its last one, {name}, is still being removed.";
         if (state.FindStack(name) is not null || HasLeftovers(state, name))
             return $"a stack with its name, {name}, exists or has left data. Remove that, or rename the branch.";
+        if (
+            state.Nodes.Where(node => node.TakesTasks).ToList() is [_, ..] nodes
+            && nodes.TrueForAll(DiskBudget.Background.IsUsedUp)
+        )
+            return "the disks are nearly full. See: gantry conditions";
         return state.GetPreviews(parent.Stack).Count() >= limit
             ? $"the limit is {limit}. Delete a branch, or remove a preview with 'gantry stack rm'."
             : null;

@@ -3,7 +3,9 @@ using Gantry.Manager.State;
 using Gantry.Model.Backups;
 using Gantry.Model.Conditions;
 using Gantry.Model.Jobs;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
+using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Orchestration.Planning.Conditions;
 
@@ -32,6 +34,8 @@ internal static class BackupConditions
             FindFailedBackup(state, service: null),
             FindFailedDrill(state, service: null),
             FindUnreadStorage(state),
+            FindUnsavedVolumes(state),
+            .. state.Stacks.Select(stack => FindPendingRestore(state, stack)),
             .. state.GetAll<BackupRepository>().Select(repository => FindDamage(state, repository)),
         ];
         var held = state
@@ -109,6 +113,55 @@ internal static class BackupConditions
                 Since = restore.StartedAt,
             }
             : null;
+
+    // A cluster from before the nightly default keeps its behaviour until someone chooses.
+    private static Condition? FindUnsavedVolumes(Snapshot state)
+    {
+        if (
+            state.FindByName<BackupSettings>(BackupSettings.Name)
+            is { IsNightlyByDefault: true }
+                or { VolumeSchedule: not null }
+        )
+            return null;
+        var unsaved = state
+            .Services.Where(service =>
+                service is { IsRemoved: false, OneOffOf: null, FileSpec.Backup: null }
+                && !state.IsPreview(service.Stack)
+            )
+            .SelectMany(MountCoverage.GetWritten)
+            .Except(MountCoverage.GetScheduled(state.Services))
+            .Where(name => state.FindVolume(name)?.Spec.IsPersistent != false)
+            .Order(StringComparer.Ordinal)
+            .ToList();
+        if (unsaved is [])
+            return null;
+        return Create(
+            service: null,
+            ConditionType.BackupsOff,
+            ConditionReason.NotDeclared,
+            $"No schedule backs up {ProjectPath.FormatList(unsaved)}.",
+            "Run 'gantry backup configure --volumes @daily', or '--volumes off' to keep it so.",
+            since: null
+        );
+    }
+
+    private static Condition? FindPendingRestore(Snapshot state, Stack stack)
+    {
+        if (stack.PendingRestore is not { } pending)
+            return null;
+        return new Condition(
+            Condition.OfStack,
+            stack.Name,
+            ConditionType.DataNotRestored,
+            pending.Problem is null ? ConditionReason.Restored : ConditionReason.Failed,
+            pending.Problem ?? "Its data is being restored.",
+            pending.Fix ?? "See the progress: gantry operation ls"
+        )
+        {
+            Stack = stack.Name,
+            Since = state.Settings.Restore?.ConfirmedAt,
+        };
+    }
 
     private static Condition? FindDamage(Snapshot state, BackupRepository repository)
     {

@@ -224,7 +224,7 @@ internal static class NodeConditions
                 ConditionType.DiskFilling,
                 node.IsDiskFull ? ConditionReason.DiskFull : ConditionReason.DiskUsageHigh,
                 $"disk {NodeDiskPressureDetector.GetShare(node) * 100:0} % full{(node.Usage.DiskInodeShare >= NodeDiskPressureDetector.GetShare(node) ? " by its number of files (df -i)" : "")}{(node.IsDiskFull ? ": it cannot pull new images" : "")}",
-                $"Free some space.{DescribeKeptCopies(state, node)} To remove unused images: gantry image prune"
+                $"Free some space{(DiskBudget.Background.IsUsedUp(node) ? ": the rest is kept for deploys, so no backup, push or preview uses it" : "")}.{DescribeKeptCopies(state, node)} To remove unused images: gantry image prune"
             ) with
             {
                 Since = node.DiskFillingSince,

@@ -1,0 +1,23 @@
+namespace Gantry.Model.Conditions;
+
+/// <summary>A protection that a cluster lacks. Unlike a <see cref="Condition"/>, it is no fault, and can be accepted.</summary>
+/// <param name="Name">What <c>gantry cluster update --accept</c> calls it.</param>
+/// <param name="Command">Mends it.</param>
+public sealed record ClusterRisk(string Name, string Message, string Command)
+{
+    public static readonly ClusterRisk LocalBackups = new(
+        "local-backups",
+        "Backups are only on this server.",
+        "gantry backup configure --s3 URL"
+    );
+
+    public static readonly ClusterRisk NoAlerts = new(
+        "no-alerts",
+        "Alerts reach nobody.",
+        "gantry notification add NAME URL"
+    );
+
+    public static readonly IReadOnlyList<ClusterRisk> All = [LocalBackups, NoAlerts];
+
+    public string Format() => $"{Message} Run '{Command}', or 'gantry cluster update --accept {Name}'.";
+}

@@ -1,0 +1,33 @@
+using Gantry.Model.Services;
+using Gantry.Worker.Tasks;
+
+namespace Gantry.Worker.Volumes.Backups;
+
+/// <summary>Finds the files behind the names in a backup: those of volumes, and the paths of host folders.</summary>
+internal sealed class BackupFolderFinder(TaskRunnerContext context, string workFolder)
+{
+    /// <returns>One for each name: null if only Docker can read its files.</returns>
+    /// <inheritdoc cref="NodeVolumeProvisioner.GetCurrentAsync" path="/exception"/>
+    public Task<VolumeFolder?[]> FindAsync(IEnumerable<string> names, CancellationToken ct) =>
+        Task.WhenAll(names.Select(name => FindAsync(name, ct)));
+
+    private async Task<VolumeFolder?> FindAsync(string name, CancellationToken ct)
+    {
+        if (HostPaths.IsPath(name))
+            return ForHostFolder(name, name);
+        var volume = await context.Volumes.GetCurrentAsync(name, ct);
+        return VolumeFolder.FindBoundPath(volume) is { } path
+            ? ForHostFolder(name, path)
+            : VolumeFolder.FindPlain(volume);
+    }
+
+    private VolumeFolder ForHostFolder(string name, string path)
+    {
+        var folder = VolumeFolder.ForHostFolder(name, context.HostFolders.GetPath(path), workFolder);
+        Directory.CreateDirectory(
+            folder.ParentPath,
+            UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
+        );
+        return folder;
+    }
+}
