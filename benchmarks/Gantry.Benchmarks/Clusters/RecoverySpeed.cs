@@ -1,3 +1,4 @@
+using Gantry.Testing.Docker;
 using System.Globalization;
 using Gantry.SystemTests.Labs;
 using Gantry.SystemTests.Testing;

@@ -1,3 +1,4 @@
+using Gantry.Testing.Docker;
 using Gantry.Cli.Output;
 using Gantry.SystemTests.Labs;
 using Gantry.SystemTests.Testing;

@@ -1,3 +1,4 @@
+using Gantry.Host.Files;
 using Gantry.SystemTests.Labs;
 
 namespace Gantry.SystemTests.Testing;

@@ -1,3 +1,4 @@
+using Gantry.Model.Nodes;
 using System.IO.Pipelines;
 using System.Net;
 using System.Security.Cryptography;
@@ -68,7 +69,7 @@ public sealed class RegistryTests : IAsyncLifetime
     public async Task An_upload_whose_client_has_gone_silent_is_given_up()
     {
         var time = new ManualTime();
-        using var writer = new BlobStore(Path.GetDirectoryName(_rig.SocketPath)!, time).CreateWriter();
+        using var writer = new BlobStore(Path.GetDirectoryName(_rig.SocketPath)!, time).CreateWriter(DiskBudget.Deploy);
         var upload = writer.AppendAsync(new Pipe().Reader.AsStream(), limitBytes: 0, Ct);
 
         time.Advance(BlobWriter.StallTimeout);
@@ -128,7 +129,7 @@ public sealed class RegistryTests : IAsyncLifetime
     {
         var time = new ManualTime();
         var leases = new PushLeases(_rig.Store, _rig.Blobs, time);
-        using (var writer = _rig.Blobs.CreateWriter())
+        using (var writer = _rig.Blobs.CreateWriter(DiskBudget.Deploy))
             await leases.CommitAsync(Web, writer, Digest(""));
 
         leases.BeginUpload(Web);
