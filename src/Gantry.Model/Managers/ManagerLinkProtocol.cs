@@ -9,6 +9,9 @@ public static class ManagerLinkProtocol
     /// <summary>On a follower: a stream that it connects to the leader's API port, for a node that cannot reach that itself.</summary>
     public const string RelayPath = "/v1/link/relay";
 
+    /// <summary>Any manager answers a node here, once its replication port admits that node's address.</summary>
+    public const string AdmissionPath = "/v1/link/admission";
+
     /// <summary>Marks a request that a follower forwards: the client's IP address, or <c>local</c> for its socket.</summary>
     public const string ForwardedForHeader = "Gantry-Forwarded-For";
 

@@ -7,6 +7,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Nodes.Components;
 using Gantry.Nodes.Http;
+using Gantry.Nodes.Replication;
 using Gantry.Wire;
 using Microsoft.Extensions.Logging;
 
@@ -35,8 +36,10 @@ internal sealed partial class ManagerHost(NodeContext node) : IAsyncDisposable
 
     public RequestRouter Router { get; } = new(node.Time);
 
+    public NodeAddressTracker NodeAddresses => field ??= new(Authority, node.Time);
+
     public ServerListeners Listeners =>
-        _listeners ??= new ServerListeners(node.Settings, Router, Authority, node.Platform);
+        _listeners ??= new ServerListeners(node.Settings, Router, Authority, NodeAddresses, node.Platform);
 
     public DateTimeOffset StartedAt { get; } = node.Time.GetUtcNow();
 

@@ -5,6 +5,7 @@ using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
 using Gantry.Nodes.Workers;
 using Gantry.Worker.Docker.Usage;
+using Gantry.Worker.Session.Https;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Nodes.Managers;
@@ -49,7 +50,12 @@ internal sealed record NodeContext(ServerSettings Settings, NodePlatform Platfor
     public string? FindEtcd() => Platform.Etcd.FindBinary(Settings.Replication, DataDirectory);
 
     /// <exception cref="StoreOpenException">This machine has no etcd, or the folder is damaged.</exception>
-    public EtcdSupervisor StartEtcd(ManagerFolder folder, bool isFounder = false, bool isIsolated = false)
+    public EtcdSupervisor StartEtcd(
+        ManagerFolder folder,
+        bool isFounder = false,
+        bool isIsolated = false,
+        HttpsManagerClient? client = null
+    )
     {
         var binary = FindEtcd() ?? throw new StoreOpenException(EtcdBinary.DescribeMissing(Settings.Replication));
         var launch = new EtcdLaunch(folder, folder.ReadMembership(), Settings.Replication, binary)
@@ -57,6 +63,9 @@ internal sealed record NodeContext(ServerSettings Settings, NodePlatform Platfor
             IsFounder = isFounder,
             IsIsolated = isIsolated,
             CurrentPeerUrl = Settings.PeerUrl,
+            RequestAdmissionAsync = client is null
+                ? null
+                : (peer, ct) => PeerPortFilter.RequestAdmissionAsync(client.Dialer, client.Credentials, peer, Time, ct),
         };
         return new EtcdSupervisor(Platform.Etcd, launch, Time, Logs.CreateLogger<EtcdSupervisor>());
     }

@@ -42,6 +42,7 @@ internal sealed class ServerListeners : IAsyncDisposable
         ServerSettings settings,
         RequestRouter router,
         ClusterCertificateAuthority authority,
+        NodeAddressTracker nodeAddresses,
         NodePlatform platform
     )
     {
@@ -68,6 +69,7 @@ internal sealed class ServerListeners : IAsyncDisposable
         );
 
         _control.Use(ConnectionBudget.ServeRequestAsync);
+        _control.Use(nodeAddresses.InvokeAsync);
 
         // The follower that forwards a request has checked the name, which is its own.
         var hosts = new HostHeaderCheck([.. GetOwnNames()]);

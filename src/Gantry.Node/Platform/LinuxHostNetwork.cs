@@ -21,6 +21,9 @@ internal sealed class LinuxHostNetwork(TimeProvider time, ILoggerFactory logs) :
     public IPortRules CreatePortRules(string suffix) =>
         new PortRouteReconciler(suffix, logs.CreateLogger<PortRouteReconciler>());
 
+    public Task FilterPortAsync(IPEndPoint listener, IReadOnlyCollection<IPAddress>? clients, CancellationToken ct) =>
+        Nftables.ChangeAsync(PortFilterScript.Format(listener, clients), ct);
+
     public Task<WireGuardKey?> LoadMeshKeyAsync(string folder, int port, CancellationToken ct) =>
         WireGuardKey.LoadAsync(folder, port, ct);
 

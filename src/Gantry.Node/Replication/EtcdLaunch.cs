@@ -30,6 +30,12 @@ internal sealed record EtcdLaunch(
     /// <summary>Where the member is now, if the address of its machine may have changed since the promotion.</summary>
     public string? CurrentPeerUrl { get; init; }
 
+    /// <summary>
+    /// Asks the manager at a peer URL to let this machine connect to it, and tells whether one has answered. Null for a
+    /// member that has no peers yet.
+    /// </summary>
+    public Func<Uri, CancellationToken, Task<bool>>? RequestAdmissionAsync { get; init; }
+
     /// <summary>A name in the member's certificate that no other member has. It is never resolved.</summary>
     public string CertificateName => $"{Membership.MemberId}.invalid";
 

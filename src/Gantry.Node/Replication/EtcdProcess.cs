@@ -69,17 +69,31 @@ internal sealed partial class EtcdProcess(string[] launcher, TimeProvider time) 
     private async Task<bool> RunsElsewhereAsync(EtcdLaunch launch, CancellationToken ct)
     {
         var peer = new Uri(launch.Membership.PeerUrl);
+        var result = await ProbeAsync(launch, peer, ct);
+
+        // The original resets connections from the address of its clone until it knows that for a node's.
+        if (result == ProbeResult.Refused && launch.RequestAdmissionAsync is { } request && await request(peer, ct))
+            result = await ProbeAsync(launch, peer, ct);
+        return result == ProbeResult.SameMember;
+    }
+
+    private async Task<ProbeResult> ProbeAsync(EtcdLaunch launch, Uri peer, CancellationToken ct)
+    {
         var isSameMember = false;
         try
         {
             await TimeoutRunner.RunAsync(ProbeTimeout, time, ReadCertificateAsync, ct);
+        }
+        catch (SocketException ex) when (ex.SocketErrorCode == SocketError.ConnectionRefused)
+        {
+            return ProbeResult.Refused;
         }
         catch (Exception ex) when (ex is SocketException or IOException or AuthenticationException or TimeoutException)
         {
             // The handshake never succeeds. Only the certificate matters.
         }
 
-        return isSameMember;
+        return isSameMember ? ProbeResult.SameMember : ProbeResult.Other;
 
         async Task<bool> ReadCertificateAsync(CancellationToken token)
         {
@@ -131,4 +145,11 @@ internal sealed partial class EtcdProcess(string[] launcher, TimeProvider time) 
             """
     )]
     private static partial Regex LogField();
+
+    private enum ProbeResult
+    {
+        SameMember,
+        Refused,
+        Other,
+    }
 }

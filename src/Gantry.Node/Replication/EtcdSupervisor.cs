@@ -25,6 +25,7 @@ internal sealed partial class EtcdSupervisor : IManagerEtcd
     private readonly Task _running;
     private volatile EtcdMemberStatus _status = new();
     private volatile string? _failure;
+    private volatile bool _hasLeader;
 
     public EtcdSupervisor(IEtcdProgram program, EtcdLaunch launch, TimeProvider time, ILogger log)
     {
@@ -48,6 +49,9 @@ internal sealed partial class EtcdSupervisor : IManagerEtcd
     public TimeSpan ElectionTimeout => Membership.Group.ElectionTimeout;
 
     public EtcdMemberStatus Status => _status;
+
+    /// <summary>Whether the member leads etcd, or is in contact with the one that does.</summary>
+    public bool HasLeader => _hasLeader && _status.Id != 0;
 
     /// <summary>Waits until a member that is alone accepts requests.</summary>
     /// <exception cref="StoreOpenException">It has not started.</exception>
@@ -127,6 +131,7 @@ internal sealed partial class EtcdSupervisor : IManagerEtcd
                 ? $"Its database uses {ByteSizeFormatter.Format(status.DbSizeInUse)} of {ByteSizeFormatter.Format(quota)}. Remove unused stacks, configs and secrets."
                 : null;
         _failure = null;
+        _hasLeader = status.Leader != 0;
         _status = new EtcdMemberStatus(
             status.Header.MemberId,
             status.Leader == status.Header.MemberId,

@@ -1,11 +1,11 @@
 using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
-using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
 using Gantry.Model.Threading;
 using Gantry.Nodes.Managers;
 using Gantry.Nodes.Replication;
+using Gantry.Worker.Session.Https;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Nodes.Roles;
@@ -38,7 +38,7 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
 
         var recovery = new QuorumRecovery(node, host, keys, client.Credentials.Id);
         long? dismissedInEpoch;
-        await using (var etcd = ConnectToEtcd(client.Credentials.Id))
+        await using (var etcd = ConnectToEtcd(client))
         {
             using var tracker = new LeaderTracker(
                 client,
@@ -75,10 +75,10 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
             );
     }
 
-    private IManagerEtcd ConnectToEtcd(NodeId id) =>
+    private IManagerEtcd ConnectToEtcd(HttpsManagerClient client) =>
         node.Settings.Etcd is { } external
-            ? new ExternalEtcd(external, node.ManagerFolder, marker, id, host.Keys, node.Time)
-            : node.StartEtcd(node.ManagerFolder);
+            ? new ExternalEtcd(external, node.ManagerFolder, marker, client.Credentials.Id, host.Keys, node.Time)
+            : node.StartEtcd(node.ManagerFolder, client: client);
 
     private async Task RunMemberAsync(ManagerReplica replica, QuorumRecovery recovery, CancellationToken ct)
     {
@@ -92,6 +92,9 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
         var background = Task.WhenAll(
             replica.Tracker.RunAsync(following.Token),
             new FollowerLoop(node, host, replica).RunAsync(following.Token),
+            replica.Etcd is EtcdSupervisor member
+                ? new PeerPortFilter(node, member, replica.Client, host.NodeAddresses).RunAsync(following.Token)
+                : Task.CompletedTask,
             new BlobReplicator(
                 host.Blobs,
                 replica.Tracker,

@@ -14,6 +14,10 @@ internal interface IHostNetwork
     /// <param name="suffix">Distinguishes this cluster's rules from those of others on the machine.</param>
     IPortRules CreatePortRules(string suffix);
 
+    /// <summary>Resets new TCP connections to a listener, unless they come from this machine or from one of the clients.</summary>
+    /// <param name="clients">Null removes the filter.</param>
+    Task FilterPortAsync(IPEndPoint listener, IReadOnlyCollection<IPAddress>? clients, CancellationToken ct);
+
     /// <inheritdoc cref="WireGuardKey.LoadAsync"/>
     Task<WireGuardKey?> LoadMeshKeyAsync(string folder, int port, CancellationToken ct);
 

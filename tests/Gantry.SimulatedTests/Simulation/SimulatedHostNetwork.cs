@@ -52,6 +52,20 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
 
     public IPortRules CreatePortRules(string suffix) => this;
 
+    /// <summary>Who can connect to the replication port; null if everyone can.</summary>
+    public IReadOnlyCollection<IPAddress>? PeerClients { get; private set; }
+
+    /// <summary>Why no port can be filtered; null if one can.</summary>
+    public string? FilterFault { get; set; }
+
+    public Task FilterPortAsync(IPEndPoint listener, IReadOnlyCollection<IPAddress>? clients, CancellationToken ct)
+    {
+        if (FilterFault is { } fault)
+            throw new NetworkingException(fault);
+        PeerClients = clients;
+        return Task.CompletedTask;
+    }
+
     public Task<WireGuardKey?> LoadMeshKeyAsync(string folder, int port, CancellationToken ct)
     {
         var key = Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(address)));

@@ -40,6 +40,9 @@ internal sealed class ScriptedHostNetwork : IHostNetwork
 
     public IPortRules CreatePortRules(string suffix) => throw new NotSupportedException();
 
+    public Task FilterPortAsync(IPEndPoint listener, IReadOnlyCollection<IPAddress>? clients, CancellationToken ct) =>
+        throw new NotSupportedException();
+
     public Task<WireGuardKey?> LoadMeshKeyAsync(string folder, int port, CancellationToken ct) =>
         throw new NotSupportedException();
 
