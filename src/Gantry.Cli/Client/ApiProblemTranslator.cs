@@ -73,7 +73,7 @@ internal static class ApiProblemTranslator
         problem.Code switch
         {
             "unauthorized" =>
-                "Log in again with gantry login. If GANTRY_TOKEN is set, that token is used instead of the login.",
+                "Log in again with gantry login, or run gantry cluster init again if that has set up this context. If GANTRY_TOKEN is set, that token is used instead of the login.",
             "precondition_failed" when !problem.NamesCommand =>
                 "Someone else has made a change in the meantime. Review the plan, then retry.",
             "file_conflict" => "The compose file can answer too: x-gantry: {files: {config: [PATH], data: [PATH]}}",

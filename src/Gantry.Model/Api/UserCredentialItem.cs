@@ -22,9 +22,12 @@ public sealed record UserCredentialItem(
     /// <summary>The name and the user of the token that a cluster creates at its first start. No user can have this name.</summary>
     public const string AdminName = "admin";
 
+    /// <summary>The <see cref="ExpiresAt"/> of that token.</summary>
+    public static readonly DateTimeOffset Never = new(9999, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
     /// <summary>Whether it is the token of the first start, which does not expire, and whose use is not recorded.</summary>
     [JsonIgnore]
-    public bool IsAdminToken => User == AdminName;
+    public bool IsAdminToken => User == AdminName && ExpiresAt == Never;
 
     public IReadOnlyDictionary<string, string> Labels
     {
@@ -39,4 +42,21 @@ public sealed record UserCredentialItem(
     /// <summary>In the response to its revocation: the stacks whose git sources it had set up, and which are now paused.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? PausedSources { get; init; }
+
+    /// <summary>In the response to its revocation: the credentials that it created, also through others. They stay valid.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<CredentialReference>? Descendants { get; init; }
+}
+
+/// <summary>Names a token or an access key.</summary>
+public sealed record CredentialReference(CredentialId Id, string User, string Name)
+{
+    private const int MaxListed = 30;
+
+    /// <summary>Returns the list as part of a sentence. A long one is shortened.</summary>
+    public static string Format(IReadOnlyList<CredentialReference> credentials)
+    {
+        var listed = string.Join(", ", credentials.Take(MaxListed).Select(c => $"{c.Name} of {c.User} ({c.Id})"));
+        return credentials.Count > MaxListed ? $"{listed} and {credentials.Count - MaxListed} more" : listed;
+    }
 }

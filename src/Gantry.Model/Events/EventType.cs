@@ -41,6 +41,7 @@ public static class EventType
     public const string NodeUpdated = "node.updated";
     public const string NodeWorkerStopped = "node.worker_stopped";
     public const string CredentialCreated = "credential.created";
+    public const string CredentialRestored = "credential.restored";
     public const string CredentialRevoked = "credential.revoked";
     public const string GroupRemoved = "group.removed";
     public const string GroupUpdated = "group.updated";

@@ -50,6 +50,10 @@ public sealed record Credential(
     /// <summary>Null if an earlier version has stored it. It then belongs to the account as that version left it.</summary>
     public CredentialParent? Parent { get; init; }
 
+    /// <summary>The credential that created it, and those that created that one. Null if none did, or it is unknown.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<CredentialId>? Creators { get; init; }
+
     /// <summary>Accurate to a few minutes. Null: never used.</summary>
     public DateTimeOffset? LastUsedAt { get; init; }
 
@@ -73,6 +77,15 @@ public sealed record Credential(
     /// <summary>Returns the purpose of a token or access key that a user creates with this lifetime.</summary>
     public static CredentialPurpose ChoosePurpose(TimeSpan lifetime) =>
         lifetime <= TimeSpan.FromDays(7) ? CredentialPurpose.Job : CredentialPurpose.Automation;
+
+    /// <summary>Returns it after a request that it has authenticated.</summary>
+    public Credential WithUse(DateTimeOffset now) =>
+        this with
+        {
+            LastUsedAt = now,
+            ExpiresAt =
+                Purpose == CredentialPurpose.AdminClient ? now + (ExpiresAt - (LastUsedAt ?? CreatedAt)) : ExpiresAt,
+        };
 
     IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
         this with

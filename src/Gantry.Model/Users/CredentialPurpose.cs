@@ -20,4 +20,7 @@ public enum CredentialPurpose
 
     /// <summary>Lasting access for a program, such as CI. A condition warns before it expires.</summary>
     Automation,
+
+    /// <summary>The built-in administrator on a client machine. Each use renews its lifetime.</summary>
+    AdminClient,
 }

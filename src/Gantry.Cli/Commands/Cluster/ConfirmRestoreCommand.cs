@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gantry.Cli.Commands.Users;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
@@ -35,6 +36,7 @@ internal static class ConfirmRestoreCommand
                 await ConfirmAsync(isDryRun: false);
                 await ClusterStatusCommand.WaitAsync(context, status => status.Restore is null, ct);
                 context.Printer.WriteLine("The restore is complete.");
+                await CredentialCommands.WarnAboutRestoredAsync(context, ct);
                 return ExitCode.Ok;
 
                 Task<RestoreItem> ConfirmAsync(bool isDryRun)

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
+using Gantry.Model.Ids;
 using Gantry.Model.Users;
 
 namespace Gantry.Cli.Commands.Users;
@@ -111,16 +112,63 @@ internal static class CredentialCommands
         );
     }
 
+    /// <summary>Warns that the credentials of a restored cluster include those that were revoked after its backup.</summary>
+    public static async Task WarnAboutRestoredAsync(CommandContext context, CancellationToken ct)
+    {
+        var all = await context.Api.CallAsync(UserApi.ListCredentials, ct);
+        var others = all
+            .Items.Where(item => item.ExpiresAt > context.Time.GetUtcNow() && item.Id != FindOwnId(context))
+            .Select(item => new CredentialReference(item.Id, item.User, item.Name))
+            .ToList();
+        if (others.Count > 0)
+            context.Printer.WriteWarning(
+                $"These credentials are valid after the restore: {CredentialReference.Format(others)}. If you revoked one after the backup, do so again: gantry token revoke ID"
+            );
+    }
+
     private static async Task<int> RevokeAsync(CommandContext context, string token, CancellationToken ct)
     {
-        var revoked = await context.ChangeAsync(UserApi.RevokeCredential.Bind(token), ct);
-        context.Printer.WriteLine(context.IsDryRun ? $"Would revoke {token}." : token);
-        foreach (var stack in revoked.PausedSources ?? [])
+        var chosen = context is { IsInteractive: true, IsDryRun: false } ? await ChooseAsync(context, token, ct) : [];
+        List<CredentialReference> remaining = [];
+        foreach (var (argument, name) in chosen.Select(c => ($"{c.Id}", c.Name)).DefaultIfEmpty((token, token)))
+        {
+            var revoked = await context.ChangeAsync(UserApi.RevokeCredential.Bind(argument), ct);
+            context.Printer.WriteLine(context.IsDryRun ? $"Would revoke {name}." : name);
+            foreach (var stack in revoked.PausedSources ?? [])
+                context.Printer.WriteWarning(
+                    $"Revoking {name} pauses the source of stack {stack}, which it has set up. Check 'gantry source inspect {stack}', and then run: gantry source resume {stack}"
+                );
+            remaining = [.. remaining.Union(revoked.Descendants ?? []).Except(chosen)];
+        }
+
+        if (remaining.Count > 0)
             context.Printer.WriteWarning(
-                $"Revoking {token} pauses the source of stack {stack}, which it has set up. Check 'gantry source inspect {stack}', and then run: gantry source resume {stack}"
+                $"These were created with {token}, and stay valid: {CredentialReference.Format(remaining)}. To revoke them: gantry token revoke {string.Join(' ', remaining.Select(c => c.Id))}"
             );
         return ExitCode.Ok;
     }
+
+    /// <returns>The token and those that it created, in the order of their revocation; empty to revoke only the token.</returns>
+    private static async Task<List<CredentialReference>> ChooseAsync(
+        CommandContext context,
+        string token,
+        CancellationToken ct
+    )
+    {
+        var item = await context.Api.CallAsync(UserApi.RevokeCredential.Bind(token).AsDryRun(true), ct);
+        if (item.Descendants is not { } descendants)
+            return [];
+        var question = $"These were created with {token}: {CredentialReference.Format(descendants)}. Revoke them too?";
+        if (!await context.Printer.ConfirmAsync(question, ct))
+            return [];
+
+        // No request succeeds after the revocation of the token that sends it. The text of the admin token has no ID.
+        var own = FindOwnId(context) ?? (item.IsAdminToken ? item.Id : null);
+        return [.. descendants.Prepend(new(item.Id, item.User, item.Name)).OrderBy(c => c.Id == own)];
+    }
+
+    private static CredentialId? FindOwnId(CommandContext context) =>
+        context.Target.Token is { } text && EncodedCredential.TryParse(text, out var own) ? own.Id : null;
 
     private static TableDefinition<UserCredentialItem> DefineTokenTable() =>
         new(

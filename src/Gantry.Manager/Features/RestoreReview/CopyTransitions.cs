@@ -1,6 +1,7 @@
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Backups.Repositories;
+using Gantry.Manager.Features.Users;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Backups;
@@ -39,6 +40,7 @@ internal static class CopyTransitions
         foreach (var name in ClusterCaFiles.Names.Append(AdminToken.HashFile))
             keyFiles.Remove(name);
         RecoveryKeyFile.SetAside(keyFiles);
+        CredentialRules.RemoveBuiltIn(tx);
         SeparateBackups(tx, copy);
         SeparateVolumes(tx);
         ForgetNodes(tx);

@@ -1,4 +1,5 @@
 using Gantry.Manager.Features.Backups;
+using Gantry.Manager.Features.Users;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -39,6 +40,7 @@ internal static class RestoreTransitions
                 $"The manager was restored from a backup of {restore.BackupCreatedAt:u}."
             )
         );
+        RestoredCredentials.Record(tx, now);
     }
 
     /// <summary>Lets the workers follow the backup. Safe to repeat.</summary>

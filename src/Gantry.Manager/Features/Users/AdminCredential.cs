@@ -9,8 +9,6 @@ namespace Gantry.Manager.Features.Users;
 /// <summary>Shows the <see cref="AdminToken"/> as one of the credentials, so that it can be listed and revoked. Pure.</summary>
 internal static class AdminCredential
 {
-    private static readonly DateTimeOffset Never = new(9999, 1, 1, 0, 0, 0, TimeSpan.Zero);
-
     public static CredentialId GetId(Snapshot state) => new(state.Settings.ClusterId.Value);
 
     /// <summary>Returns the stored credentials, and the admin token unless it was revoked.</summary>
@@ -24,7 +22,7 @@ internal static class AdminCredential
                     UserCredentialItem.AdminName,
                     UserCredentialItem.AdminName,
                     state.Settings.CreatedAt,
-                    Never
+                    UserCredentialItem.Never
                 )
                 {
                     Purpose = CredentialPurpose.Automation,

@@ -129,7 +129,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
                 tx =>
                 {
                     if (tx.State.Find(id) is { } still)
-                        tx.Put(still with { LastUsedAt = now, SignedUntil = Math.Max(still.SignedUntil, signedUntil) });
+                        tx.Put(still.WithUse(now) with { SignedUntil = Math.Max(still.SignedUntil, signedUntil) });
                 },
                 ct
             );
@@ -168,7 +168,19 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             throw ApiProblemFactory.CreateRefused("Only an access key can be limited to polls.");
         if (LabelValidator.Validate("A token", request.Labels) is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
-        return await AddAsync(user, request, Credential.ChoosePurpose(lifetime), call, ct, locator);
+        return await AddAsync(user, request, ChoosePurpose(user, request), call, ct, locator);
+    }
+
+    private static CredentialPurpose ChoosePurpose(string? user, CreateCredentialRequest request)
+    {
+        var purpose = Credential.ChoosePurpose(TimeSpan.FromSeconds(request.LifeSeconds));
+        if (user != UserCredentialItem.AdminName)
+            return purpose;
+        if (request is not { Kind: CredentialKind.Token, Roles: null or [] })
+            throw ApiProblemFactory.CreateRefused(
+                "The built-in administrator has only tokens without --role. For a key or for fewer permissions, leave out --user."
+            );
+        return purpose == CredentialPurpose.Job ? purpose : CredentialPurpose.AdminClient;
     }
 
     /// <summary>Creates a session or token for a user who has been authenticated.</summary>
@@ -213,6 +225,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
                     throw ApiProblemFactory.CreateNotFound(
                         $"Token '{id}' not found. List tokens with 'gantry token ls'."
                     );
+                var descendants = CredentialLineage.ListDescendants(tx.State, id, time.GetUtcNow());
                 if (id == AdminCredential.GetId(tx.State))
                     tx.Put(tx.State.Settings with { IsAdminTokenRevoked = true });
                 else
@@ -221,7 +234,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
                     call.Actor.CreateEvent(
                         time.GetUtcNow(),
                         EventType.CredentialRevoked,
-                        $"{call.Actor} revoked {credential.Name} of {credential.User}."
+                        $"{call.Actor} revoked {credential.Name} of {credential.User}.{DescribeDescendants(descendants)}"
                     )
                 );
                 var stacks = tx
@@ -235,11 +248,20 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
                         stack,
                         $"revoked a credential with which {credential.User} had set up the source"
                     );
-                return UserItemMapper.ToItem(credential) with { PausedSources = stacks.Count > 0 ? stacks : null };
+                return UserItemMapper.ToItem(credential) with
+                {
+                    PausedSources = stacks.Count > 0 ? stacks : null,
+                    Descendants = descendants.Count > 0 ? descendants : null,
+                };
             },
             call.IsDryRun,
             ct
         );
+
+    private static string DescribeDescendants(List<CredentialReference> descendants) =>
+        descendants is []
+            ? ""
+            : $" These were created with it, and stay valid: {CredentialReference.Format(descendants)}.";
 
     private static CredentialParent GetParent(Snapshot state, string name, User? verified)
     {
@@ -289,7 +311,11 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             {
                 if (owner is null)
                     TokenOwnerWriter.Put(tx, created, call.Actor);
-                var stored = created with { Parent = GetParent(tx.State, user, verified) };
+                var stored = created with
+                {
+                    Parent = CredentialRules.IsBuiltIn(created) ? null : GetParent(tx.State, user, verified),
+                    Creators = CredentialLineage.FindCreators(tx.State, call.Caller),
+                };
                 foreach (var old in tx.State.Credentials.Where(c => TokenConditions.IsForgotten(c, now)).ToList())
                     tx.Remove(old);
                 tx.Put(stored);

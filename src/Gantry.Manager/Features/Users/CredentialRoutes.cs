@@ -89,10 +89,7 @@ internal sealed class CredentialRoutes(
                 var body = request.ReadBody();
                 RejectLimitedCaller(request.Caller);
                 RejectJobCaller(request.Caller);
-                if (body.User is { } other && other != request.Caller.Name && request.Caller.Access < AccessLevel.Admin)
-                    throw ApiProblemFactory.CreateForbidden(
-                        $"{request.Actor} can only create their own tokens. Leave out the user, or ask an administrator."
-                    );
+                RejectOtherOwner(request, body.User);
                 var isUser = UserOperations.IsValidName(request.Caller.Name);
                 var (created, encoded) = await credentialOperations.CreateAsync(
                     body.User ?? (isUser || request.Caller.Access < AccessLevel.Admin ? request.Caller.Name : null),
@@ -146,6 +143,20 @@ internal sealed class CredentialRoutes(
         }
 
         return new ClusterLocator(authority.Fingerprint, [.. addresses.Distinct()]);
+    }
+
+    private static void RejectOtherOwner(MutatingApiRequest request, string? user)
+    {
+        if (user is not null && user != request.Caller.Name && request.Caller.Access < AccessLevel.Admin)
+            throw ApiProblemFactory.CreateForbidden(
+                $"{request.Actor} can only create their own tokens. Leave out the user, or ask an administrator."
+            );
+
+        // Such a token depends on no account, so it would outlast the removal of the administrator who has created it.
+        if (user == UserCredentialItem.AdminName && !RequestAuthenticator.IsLocalAdministrator(request.Http))
+            throw ApiProblemFactory.CreateForbidden(
+                "A token of the built-in administrator can only be created on the server's socket, without GANTRY_TOKEN. Run the command there, or name another user."
+            );
     }
 
     // A new credential could have all of the user's permissions and outlive the limited one.

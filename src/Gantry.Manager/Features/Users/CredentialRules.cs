@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Users;
 
 namespace Gantry.Manager.Features.Users;
@@ -9,6 +10,9 @@ namespace Gantry.Manager.Features.Users;
 /// </summary>
 internal static class CredentialRules
 {
+    /// <summary>Whether the credential is that of the built-in administrator, who has no account.</summary>
+    public static bool IsBuiltIn(Credential credential) => credential.User == UserCredentialItem.AdminName;
+
     /// <returns>The user that the credential acts as; null if a change of the account has ended it.</returns>
     public static User? FindUser(Snapshot state, Credential credential)
     {
@@ -33,8 +37,15 @@ internal static class CredentialRules
     /// <summary>Removes the records of the credentials that have ended, so that lists do not show them.</summary>
     public static void RemoveEnded(Transaction tx)
     {
-        var ended = tx.State.Credentials.Where(credential => FindUser(tx.State, credential) is null).ToList();
+        var ended = tx.State.Credentials.Where(c => !IsBuiltIn(c) && FindUser(tx.State, c) is null).ToList();
         foreach (var credential in ended)
+            tx.Remove(credential);
+    }
+
+    /// <summary>Removes the stored tokens of the built-in administrator.</summary>
+    public static void RemoveBuiltIn(Transaction tx)
+    {
+        foreach (var credential in tx.State.Credentials.Where(IsBuiltIn).ToList())
             tx.Remove(credential);
     }
 }

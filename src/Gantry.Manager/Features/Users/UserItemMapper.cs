@@ -48,6 +48,9 @@ internal static class UserItemMapper
             IsPollOnly = credential.IsPollOnly,
         };
 
+    public static CredentialReference ToReference(Credential credential) =>
+        new(credential.Id, credential.User, credential.Name);
+
     public static CallerItem ToItem(Caller caller) =>
         new(
             caller.Name,
