@@ -25,7 +25,7 @@ internal static class ProvisioningSpeed
             image: localhost/postgres:15
             environment: {POSTGRES_PASSWORD: bench}
             stop_signal: SIGINT
-            ports: [{target: 5432, published: 5432, mode: host}]
+            ports: [{target: 5432, published: 5432, host_ip: 0.0.0.0, mode: host}]
             volumes: ["data:/var/lib/postgresql/data"]
             healthcheck: {test: [CMD, pg_isready, -h, 127.0.0.1, -U, postgres], interval: 1s}
             deploy: {endpoint_mode: dnsrr}

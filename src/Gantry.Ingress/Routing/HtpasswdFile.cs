@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
+using Gantry.Model.Ingress;
 
 namespace Gantry.Ingress.Routing;
 
@@ -75,7 +76,7 @@ internal sealed class HtpasswdFile(string text)
         if (hash.StartsWith("$2", StringComparison.Ordinal))
             return IsBcrypt(password, hash);
         var computed =
-            hash.StartsWith("{SHA}", StringComparison.Ordinal) ? HashSha1(password)
+            hash.StartsWith(HtpasswdSha1.Prefix, StringComparison.Ordinal) ? HtpasswdSha1.Hash(password)
             : hash.Split('$') is ["", "apr1", var salt, _] ? HashApr1(password, salt)
             : null;
         return computed is not null
@@ -94,10 +95,7 @@ internal sealed class HtpasswdFile(string text)
         }
     }
 
-#pragma warning disable CA5350, CA5351 // Existing htpasswd files use these formats.
-    private static string HashSha1(string password) =>
-        "{SHA}" + Convert.ToBase64String(SHA1.HashData(Encoding.UTF8.GetBytes(password)));
-
+#pragma warning disable CA5351 // Existing htpasswd files use this format.
     /// <summary>Apache's variant of MD5 crypt, a thousand rounds.</summary>
     private static string HashApr1(string password, string salt)
     {
@@ -122,7 +120,7 @@ internal sealed class HtpasswdFile(string text)
 
         return $"$apr1${salt}${Encode(hash)}";
     }
-#pragma warning restore CA5350, CA5351
+#pragma warning restore CA5351
 
     // Encodes three bytes at a time in the format's own order, six bits per character, lowest bits first.
     private static string Encode(byte[] hash)

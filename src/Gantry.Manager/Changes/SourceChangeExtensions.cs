@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Model.Secrets;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 
@@ -7,6 +8,8 @@ namespace Gantry.Manager.Changes;
 /// <summary>What changes of other features do to the git source of a stack.</summary>
 internal static class SourceChangeExtensions
 {
+    private const int MaxPreviewStatuses = 100;
+
     /// <summary>Records that the new revision of a stack only has other images, so that it is no change by hand.</summary>
     /// <param name="before">The stack before that revision.</param>
     public static void AdvanceSource(this Transaction tx, Stack before)
@@ -39,5 +42,36 @@ internal static class SourceChangeExtensions
         );
         context.RecordEvent(SourceEventType.Paused, reason, stack);
         return [$"{reason} To follow the repository again: gantry source resume {stack}"];
+    }
+
+    /// <summary>Makes the sources try their refused commits again, if the new value of a secret or config may be what they lacked.</summary>
+    public static void RereadRefusedSources(this ChangeContext context, StoredSecretVersion secret)
+    {
+        // An external secret belongs to no stack, and only the refusal tells who needs it.
+        var refused = context
+            .Tx.State.GetAll<GitSource>()
+            .Where(source =>
+                source.Refusal is { } refusal
+                && (source.Stack == secret.Stack || refusal.Message.Contains(secret.Name, StringComparison.Ordinal))
+            )
+            .ToList();
+        foreach (var source in refused)
+            context.Tx.Put(source.RequestReread(context.Now));
+    }
+
+    /// <summary>Removes the source of a stack. The parent of a preview takes over the commits that are still shown as pending.</summary>
+    public static void RemoveSource(this Transaction tx, Stack stack)
+    {
+        if (tx.State.FindByName<GitSource>(stack.Name) is not { } source)
+            return;
+        tx.Remove(source);
+        if (stack.Preview is null || source.Reporting?.PendingCommits is not [_, ..] pending)
+            return;
+        if (tx.State.FindByName<GitSource>(stack.Preview.Parent) is not { Reporting: { } reporting } parent)
+            return;
+
+        var added = pending.Select(commit => new CommitStatus(commit, CommitOutcome.Removed) { Preview = stack.Name });
+        var statuses = (reporting.PreviewStatuses ?? []).Union(added).TakeLast(MaxPreviewStatuses);
+        tx.Put(parent with { Reporting = reporting with { PreviewStatuses = [.. statuses] } });
     }
 }

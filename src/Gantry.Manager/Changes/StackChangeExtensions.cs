@@ -1,6 +1,5 @@
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
-using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Changes;
@@ -54,8 +53,7 @@ internal static class StackChangeExtensions
                 UpdatedBy = context.Actor.Name,
             }
         );
-        if (context.Tx.State.FindByName<GitSource>(name) is { } source)
-            context.Tx.Remove(source);
+        context.Tx.RemoveSource(stack);
         var deployment = context.Begin(DeploymentTrigger.Remove, name, null, stack.Revision, stack.Revision);
         context.RecordEvent(
             EventType.StackRemoving,

@@ -14,13 +14,22 @@ public sealed record CommitStatusReporting(string RepositoryUrl, bool IsGitLab)
     /// <summary>The commits that the server may show as pending, oldest first.</summary>
     public IReadOnlyList<string>? PendingCommits { get; init; }
 
+    /// <summary>The final statuses that removed previews could not post, oldest first.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<CommitStatus>? PreviewStatuses { get; init; }
+
     /// <summary>Why the last request failed; null if it did not.</summary>
     public string? Problem { get; init; }
 }
 
 /// <summary>What became of a commit.</summary>
 /// <param name="Commit">Its hash, hexadecimal.</param>
-public sealed record CommitStatus(string Commit, CommitOutcome Outcome);
+public sealed record CommitStatus(string Commit, CommitOutcome Outcome)
+{
+    /// <summary>The removed preview in whose name it is posted; null for the stack of the source.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Preview { get; init; }
+}
 
 /// <summary>The states of a <see cref="CommitStatus"/>.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<CommitOutcome>))]
@@ -39,4 +48,7 @@ public enum CommitOutcome
 
     /// <summary>A newer commit or a change by hand has taken its place before it was deployed.</summary>
     Skipped,
+
+    /// <summary>Its preview was removed before it was deployed.</summary>
+    Removed,
 }

@@ -16,7 +16,8 @@ public sealed record GitSource(string Stack, GitSettings Settings, byte[] Sealed
     /// <summary>The tokens, keys and sessions that have set it up or changed it. Revoking one pauses it.</summary>
     public IReadOnlyList<CredentialId>? SetBy { get; init; }
 
-    /// <summary>The full name of the ref, so that a branch cannot take the place of a tag. Null for the default branch.</summary>
+    /// <summary>The full name of the ref, so that neither a branch can take the place of a tag, nor a new default branch that of the first.
+    /// Null for a default branch whose name is not known.</summary>
     public string? PinnedRef { get; init; }
 
     /// <summary>The pinned key of an SSH server, as <c>ALGORITHM BASE64</c>.</summary>

@@ -384,7 +384,7 @@ internal sealed partial class IngressProcessSupervisor(
             unavailable.Select(address =>
                 FindPublisher(address, desired) is { } service
                     ? $"Port {address.Port} is published by service {service}, so the ingress does not use it."
-                    : $"The ingress cannot listen on {address}: it is in use by {listening.FindHolder(address.Address, address.Port, PortProtocol.Tcp, []) ?? "another process"}."
+                    : $"The ingress cannot listen on {address}: it is in use by {listening.FindHolder(address.Address, address.Port, PortProtocol.Tcp, [])?.Format() ?? "another process"}."
             )
         );
         if (problem != Problem)

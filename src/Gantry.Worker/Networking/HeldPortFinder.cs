@@ -7,9 +7,6 @@ namespace Gantry.Worker.Networking;
 /// <summary>Finds the programs of this machine that listen on the ports of a deploy.</summary>
 internal static class HeldPortFinder
 {
-    /// <summary>The ingress gives way to a published port, and a container of Compose is stopped for its successor.</summary>
-    private static readonly string[] Yielding = ["process gantry", "process docker-proxy ", "process dockerd "];
-
     public static async Task<IReadOnlyList<HeldPort>> FindAsync(
         IHostNetwork host,
         IReadOnlyList<PublishedPort> ports,
@@ -26,12 +23,15 @@ internal static class HeldPortFinder
                     : null;
             var protocol = port.Protocol == "udp" ? PortProtocol.Udp : PortProtocol.Tcp;
             if (listening.FindHolder(address, port.Published, protocol, except: []) is { } holder && !Yields(holder))
-                held.Add(new HeldPort(port, holder));
+                held.Add(new HeldPort(port, holder.Format()));
         }
 
         return held;
     }
 
-    private static bool Yields(string holder) =>
-        Array.Exists(Yielding, name => holder.StartsWith(name, StringComparison.Ordinal));
+    // The ingress gives way to a published port, and a container of Compose is stopped for its successor. The name of Gantry's
+    // executable has a suffix during an upgrade.
+    private static bool Yields(ListeningProcess holder) =>
+        holder.Name is "docker-proxy" or "dockerd"
+        || holder.Name?.StartsWith("gantry", StringComparison.Ordinal) is true;
 }

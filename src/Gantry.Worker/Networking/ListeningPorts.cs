@@ -53,10 +53,8 @@ internal sealed class ListeningPorts
 
     /// <param name="hostIp">Null for every address; then any listener on the port conflicts, as for bind(2).</param>
     /// <param name="except">Listeners to ignore, such as <c>DnsServer.Bound</c>.</param>
-    /// <returns>
-    /// The process that uses the port, as part of a sentence (<c>process nginx (pid 812) on 0.0.0.0:80</c>), or null.
-    /// </returns>
-    public string? FindHolder(
+    /// <returns>The process that uses the port; null if none does.</returns>
+    public ListeningProcess? FindHolder(
         IPAddress? hostIp,
         int port,
         PortProtocol protocol,
@@ -69,7 +67,7 @@ internal sealed class ListeningPorts
             && Overlaps(hostIp, l.EndPoint.Address)
             && !except.Contains(l.EndPoint)
         );
-        return holder is null ? null : $"{FindOwner(holder.Inode)} on {holder.EndPoint}";
+        return holder is null ? null : FindOwner(holder);
     }
 
     // "::" usually accepts IPv4 too; /proc does not say whether it does. Other IPv6 addresses never do.
@@ -109,9 +107,9 @@ internal sealed class ListeningPorts
         return new IPEndPoint(ip.IsIPv4MappedToIPv6 ? ip.MapToIPv4() : ip, number);
     }
 
-    private string FindOwner(string inode)
+    private ListeningProcess FindOwner(ListeningSocket socket)
     {
-        var requested = $"socket:[{inode}]";
+        var requested = $"socket:[{socket.Inode}]";
         foreach (
             var process in Directory.EnumerateDirectories(_proc).Where(d => int.TryParse(Path.GetFileName(d), out _))
         )
@@ -125,7 +123,7 @@ internal sealed class ListeningPorts
                 )
                 {
                     var name = File.ReadAllText(Path.Combine(process, "comm")).Trim();
-                    return $"process {name} (pid {Path.GetFileName(process)})";
+                    return new ListeningProcess(socket.EndPoint, name, Path.GetFileName(process));
                 }
             }
             catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
@@ -134,8 +132,16 @@ internal sealed class ListeningPorts
             }
         }
 
-        return "another process";
+        return new ListeningProcess(socket.EndPoint, Name: null, Pid: null);
     }
 
     private sealed record ListeningSocket(PortProtocol Protocol, IPEndPoint EndPoint, string Inode);
+}
+
+/// <summary>The process that listens on an address.</summary>
+/// <param name="Name">Null if the process cannot be seen.</param>
+internal sealed record ListeningProcess(IPEndPoint EndPoint, string? Name, string? Pid)
+{
+    /// <summary>Returns part of a sentence: <c>process nginx (pid 812) on 0.0.0.0:80</c>.</summary>
+    public string Format() => $"{(Name is null ? "another process" : $"process {Name} (pid {Pid})")} on {EndPoint}";
 }

@@ -312,7 +312,9 @@ internal sealed partial class ServiceDiscoveryReconciler(
                 ?? (
                     ours.Contains(route.Key)
                         ? null
-                        : listening.FindHolder(route.HostIp, route.Port, route.Protocol, [.. dns.Bound, .. ipv6.Bound])
+                        : listening
+                            .FindHolder(route.HostIp, route.Port, route.Protocol, [.. dns.Bound, .. ipv6.Bound])
+                            ?.Format()
                 )
             );
         }

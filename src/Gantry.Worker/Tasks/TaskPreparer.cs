@@ -121,12 +121,17 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
         );
         foreach (var path in paths)
             mounted = await MountAnonymousAsync(mounted, path, onWaiting, ct);
+        var builtFiles = await BuiltFilesCheck.BeginAsync(context.Engine, mounted.Container, ct);
         var prepared = await context.Volumes.MountAsync(
             mounted.Container.GetVolumeNames(),
             () => CreateContainerAsync(mounted, image, ct),
             ct
         );
-        return prepared with { Warnings = [.. prepared.Warnings, .. left, .. DescribeImageVolumes(task, image)] };
+        var hidden = builtFiles.Complete(prepared.ImageContent);
+        return prepared with
+        {
+            Warnings = [.. prepared.Warnings, .. left, .. hidden, .. DescribeImageVolumes(task, image)],
+        };
     }
 
     private static IEnumerable<string> GetAnonymousPaths(AssignedTask task, ImageDetails image) =>

@@ -1,12 +1,11 @@
 using System.Net;
-using System.Text.RegularExpressions;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Networking;
 
 namespace Gantry.Doctor;
 
 /// <summary>Finds the processes that use the ports of a server or worker.</summary>
-internal static partial class PortProbe
+internal static class PortProbe
 {
     // An address reserved for documentation: only a listener on all addresses conflicts with it.
     private static readonly IPAddress UnassignedAddress = IPAddress.Parse("192.0.2.53");
@@ -72,20 +71,12 @@ internal static partial class PortProbe
         return ports;
 
         PortHolder? FindTcpHolder(IPEndPoint endpoint) =>
-            ParseHolder(listening.FindHolder(endpoint.Address, endpoint.Port, PortProtocol.Tcp, []));
+            ToHolder(listening.FindHolder(endpoint.Address, endpoint.Port, PortProtocol.Tcp, []));
 
         PortHolder? FindUdpHolder(IPEndPoint endpoint) =>
-            ParseHolder(listening.FindHolder(endpoint.Address, endpoint.Port, PortProtocol.Udp, []));
+            ToHolder(listening.FindHolder(endpoint.Address, endpoint.Port, PortProtocol.Udp, []));
     }
 
-    private static PortHolder? ParseHolder(string? text) =>
-        text is null
-            ? null
-            : new PortHolder(
-                NamedProcessRegex().Match(text) is { Success: true } match ? match.Groups[1].Value : null,
-                text
-            );
-
-    [GeneratedRegex(@"^process (.+) \(pid \d+\) on ")]
-    private static partial Regex NamedProcessRegex();
+    private static PortHolder? ToHolder(ListeningProcess? process) =>
+        process is null ? null : new PortHolder(process.Name, process.Format());
 }

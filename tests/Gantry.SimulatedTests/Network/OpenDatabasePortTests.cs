@@ -73,6 +73,43 @@ public sealed class OpenDatabasePortTests
         Assert.Equal(isDeployed, cluster.RunningContainers().Count == 1);
     }
 
+    [Fact]
+    public async Task Only_an_operator_learns_which_program_holds_a_port_and_a_forbidden_deploy_learns_nothing()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        AddSshListener(cluster["one"], "sshd");
+        var asAdmin = await cluster.DeployAsync("shop", Compose("22:22"), exitCode: ExitCode.Error);
+
+        cluster.Client["GANTRY_TOKEN"] = (await cluster.RunAsync("token create ci --role deployer:shop")).Out.Trim();
+        var asDeployer = await cluster.DeployAsync("shop", Compose("22:22"), exitCode: ExitCode.Error);
+        var privileged = "services: {db: {image: 'sim:runs', ports: ['22:22'], privileged: true}}";
+        var forbidden = await cluster.DeployAsync("shop", privileged, exitCode: ExitCode.Unauthorised);
+
+        Assert.Contains("sshd (pid 812)", asAdmin.Error, StringComparison.Ordinal);
+        Assert.Contains("another program listens", asDeployer.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("listens", forbidden.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("docker-proxy", ExitCode.Ok)]
+    [InlineData("dockerd (old)", ExitCode.Error)]
+    public async Task A_port_of_a_compose_project_can_be_taken_over(string program, int exitCode)
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        AddSshListener(cluster["one"], program);
+
+        await cluster.DeployAsync("shop", Compose("22:22"), "--detach", exitCode);
+    }
+
+    private static void AddSshListener(TestNode node, string program)
+    {
+        Directory.CreateDirectory(node.GetPath("/proc/net"));
+        Directory.CreateDirectory(node.GetPath("/proc/812/fd"));
+        File.WriteAllText(node.GetPath("/proc/net/tcp"), "header\n0: 00000000:0016 00000000:0000 0A 0:0 0:0 0 0 0 5\n");
+        File.WriteAllText(node.GetPath("/proc/812/comm"), program);
+        File.CreateSymbolicLink(node.GetPath("/proc/812/fd/3"), "socket:[5]");
+    }
+
     private static string Compose(string port) => $"services: {{db: {{image: 'sim:runs', ports: ['{port}']}}}}";
 
     private static async Task<IReadOnlyList<string>> ListPortsAsync(TestCluster cluster) =>

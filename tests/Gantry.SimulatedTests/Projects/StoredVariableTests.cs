@@ -138,6 +138,45 @@ public sealed class StoredVariableTests
         Assert.Equal("A\n", (await cluster.RunAsync("env ls -q")).Out);
     }
 
+    [Theory]
+    [InlineData("P=two", true)]
+    [InlineData("--previews P=two", true)]
+    [InlineData("P=two U=pg://two@db", false)]
+    [InlineData("N=2", false)]
+    public async Task A_change_names_the_variables_that_still_contain_the_old_value(string change, bool warns)
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", "services: {web: {image: 'sim:runs'}}");
+        cluster.WriteFile("values", "P=one\nU=pg://${P}@db\nW=money\nN=1\nV=app:1\n");
+        await cluster.RunAsync("env import values -p shop --yes");
+        await cluster.RunAsync("env import values -p shop --previews --yes");
+
+        var result = await cluster.RunAsync($"env set -p shop {change} --yes");
+
+        Assert.Equal(warns, result.Error.Contains("old value", StringComparison.Ordinal));
+        Assert.Equal(warns, result.Error.Contains("of P is still in U.", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_viewer_sees_no_short_secret_in_a_log_unless_it_is_part_of_a_word()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        cluster.AddImage("talks:1", _ => new SimulatedImage { Output = ["std pin=std, stdout std"] });
+        cluster.WriteFile("pin", "std\n");
+        await cluster.DeployAsync(
+            "shop",
+            "{services: {web: {image: 'talks:1', secrets: [pin]}}, secrets: {pin: {file: pin}}}"
+        );
+
+        cluster.Client["GANTRY_TOKEN"] = (await cluster.RunAsync("token create v --role viewer")).Out.Trim();
+
+        Assert.Contains(
+            "[gantry:hidden] pin=[gantry:hidden], stdout [gantry:hidden]",
+            (await cluster.RunAsync("logs shop_web")).Out,
+            StringComparison.Ordinal
+        );
+    }
+
     [Fact]
     public async Task A_viewer_sees_no_secret_in_a_log()
     {

@@ -2,6 +2,7 @@ using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Sources;
 using Gantry.SimulatedTests.Simulation;
+using Gantry.Testing;
 
 namespace Gantry.SimulatedTests.Sources;
 
@@ -87,7 +88,15 @@ public sealed class PreviewTests
         await cluster.RunAsync(shop.Follow);
 
         var asked = await cluster.RunAsync(TurnOn.Replace(" --yes", "", StringComparison.Ordinal), ExitCode.Usage);
-        foreach (var text in (string[])[".env (with DB)", "runs code", "deleted with its volumes", "ports: !reset []"])
+        foreach (
+            var text in (string[])
+                [
+                    "only if an operator accepts them: .env (with DB)",
+                    "runs code",
+                    "deleted with its volumes",
+                    "ports: !reset []",
+                ]
+        )
             Assert.Contains(text, asked.Error, StringComparison.Ordinal);
 
         await cluster.RunAsync("user create ana --role deployer:shop --no-password");
@@ -403,7 +412,86 @@ public sealed class PreviewTests
         var state = shop.Cluster.Nodes[0].State!;
         Assert.Empty(state.GetRuns(state.FindService(preview, "mail")!.Id));
         Assert.NotEmpty(state.GetRuns(state.FindService(preview, "report")!.Id));
+
+        var refused = await shop.Cluster.RunAsync($"cron resume {preview}_mail", ExitCode.Error);
+        Assert.Contains("compose.preview.yaml", refused.Error, StringComparison.Ordinal);
+        await shop.Cluster.RunAsync($"cron resume {preview}_report");
     }
+
+    [Theory]
+    [InlineData("", "key")]
+    [InlineData("name: k,", "k")]
+    public async Task All_previews_get_a_secret_from_one_variable_as_advised(string name, string shown)
+    {
+        var compose = WithStoredSecret(name);
+        await using var shop = await StartAsync();
+        await shop.Cluster.RunAsync("source update shop --previews '' --yes");
+        await shop.Git.CommitAsync("secret", [("compose.yaml", compose)]);
+
+        var advice = (await shop.Cluster.RunAsync(TurnOn)).Error;
+        Assert.Contains($"for the secret {shown}. For all previews", advice, StringComparison.Ordinal);
+        await shop.Git.CommitAsync(
+            "preview",
+            [("compose.preview.yaml", "secrets: {key: !override {environment: KEY}}")]
+        );
+        await shop.Cluster.RunAsync("env set -p shop --previews KEY=first --yes");
+        foreach (var branch in (string[])["feature/a", "feature/b"])
+            await shop.WaitForAsync(await shop.Git.CommitToBranchAsync(branch, compose), "current");
+
+        Assert.Equal(["first", "first"], ListKeys(shop));
+        await shop.Cluster.RunAsync("env set -p shop --previews KEY=second --yes");
+        await shop.Cluster.AdvanceUntilAsync(() => ListKeys(shop) is ["second", "second"]);
+    }
+
+    [Fact]
+    public async Task A_refused_preview_is_deployed_once_it_has_its_secret()
+    {
+        await using var shop = await StartAsync();
+        var commit = await shop.Git.CommitToBranchAsync("feature/x", WithStoredSecret());
+        var refused = await shop.WaitForAsync(commit, "refused");
+        Assert.Contains("gantry env set -p shop --previews", refused.Problem, StringComparison.Ordinal);
+
+        shop.Cluster.Client.Input = "own";
+        await shop.Cluster.RunAsync($"secret set key -p {refused.Stack}");
+
+        await shop.WaitForAsync(commit, "current");
+        Assert.Equal(["own"], ListKeys(shop));
+    }
+
+    [Fact]
+    public async Task The_status_links_to_the_host_of_the_preview_and_ends_with_a_branch_that_is_still_building()
+    {
+        const string TwoRoutes = """
+            services:
+              api: {image: 'sim:runs', x-gantry: {ingress: {host: 'api-${GANTRY_PREVIEW_HOST}', port: 80}}}
+              web: {image: 'sim:runs', x-gantry: {ingress: {host: '${GANTRY_PREVIEW_HOST}', port: 80}}}
+            """;
+        await using var shop = await StartAsync();
+        var (cluster, api) = (shop.Cluster, new CommitStatusApi());
+        shop.Git.Api = api;
+        cluster.WriteFile("status", api.Token);
+        await cluster.RunAsync("source update shop --status-token-file status");
+
+        var routed = await shop.Git.CommitToBranchAsync("feature/x", TwoRoutes);
+        var preview = (await shop.WaitForAsync(routed, "current")).Stack;
+        await cluster.AdvanceUntilAsync(() => api.List(routed, preview) is [.., not "pending"]);
+        Assert.Matches(@"^success https://feature-x-\w{6}\.pre\.test$", api.List(routed, preview)[^1]);
+
+        var slow = await shop.Git.CommitToBranchAsync("feature/x", Compose("slow"));
+        await cluster.AdvanceUntilAsync(() => api.List(slow, preview) is ["pending"]);
+        await shop.Git.RunAsync("git branch -D feature/x");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(["pending", "error"], api.List(slow, preview));
+        Assert.Empty(api.List(slow));
+    }
+
+    private static string WithStoredSecret(string more = "") =>
+        "services: {job: {image: 'sim:runs', x-gantry: {secret_env: {KEY: key}}}}\n"
+        + $"secrets: {{key: {{{more} environment: UNUSED, x-gantry: {{stored: true}}}}}}";
+
+    private static List<string> ListKeys(BuiltShop shop) =>
+        [.. shop.Cluster.RunningContainers().Select(container => container.GetVariable("KEY")).OfType<string>()];
 
     internal static async Task<BuiltShop> StartAsync(int nodes = 1, int managers = 1)
     {

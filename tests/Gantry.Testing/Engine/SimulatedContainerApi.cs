@@ -60,6 +60,7 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state, Func<Eng
             SimulatedHostResourceAllocator.Attach(state, container);
             state.Containers.Add(container);
             container.Publish("create");
+            state.OnCreate?.Invoke(container.GetDetails());
             return new CreateContainerResponse
             {
                 Id = container.Id,

@@ -92,6 +92,13 @@ internal sealed class SimulatedEngine : IEngine
         init => _state.OnStartOrEnd = value;
     }
 
+    /// <inheritdoc cref="SimulatedEngineState.OnCreate"/>
+    public Action<ContainerDetails>? OnCreate
+    {
+        get => _state.OnCreate;
+        set => _state.OnCreate = value;
+    }
+
     /// <summary>The Swarm of which this engine is a manager; null if it is in none.</summary>
     public SimulatedSwarm? Swarm { get; set; }
 

@@ -44,6 +44,9 @@ internal sealed class SimulatedEngineState(
     /// <summary>Called under the lock when a container has started or ended.</summary>
     public Action<ContainerDetails>? OnStartOrEnd { get; set; }
 
+    /// <summary>Called under the lock when a container was created. That is when the engine fills empty volumes from the image.</summary>
+    public Action<ContainerDetails>? OnCreate { get; set; }
+
     /// <summary>Images on the engine, by reference.</summary>
     public SortedDictionary<string, SimulatedImage> LocalImages { get; } = new(StringComparer.Ordinal);
 

@@ -56,7 +56,7 @@ public sealed class ListeningPortsTests : IDisposable
         var address = hostIp is null ? null : IPAddress.Parse(hostIp);
         Assert.Equal(
             expected,
-            ports.FindHolder(address, port, Enum.Parse<PortProtocol>(protocol, ignoreCase: true), [])
+            ports.FindHolder(address, port, Enum.Parse<PortProtocol>(protocol, ignoreCase: true), [])?.Format()
         );
     }
 
@@ -71,7 +71,7 @@ public sealed class ListeningPortsTests : IDisposable
 
         Assert.EndsWith(
             $"(pid {Environment.ProcessId}) on {endpoint}",
-            ports.FindHolder(null, endpoint.Port, PortProtocol.Tcp, []),
+            ports.FindHolder(null, endpoint.Port, PortProtocol.Tcp, [])?.Format(),
             StringComparison.Ordinal
         );
         Assert.Null(ports.FindHolder(null, endpoint.Port, PortProtocol.Tcp, [endpoint]));

@@ -5,6 +5,7 @@ using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;
+using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Jobs;
 
@@ -127,6 +128,10 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
         if (service.Spec.Cron is null)
             throw ApiProblemFactory.CreateRefused(
                 $"Service '{service.FullName}' has no schedule. Add x-gantry.cron to the service in the compose file."
+            );
+        if (!suspend && service.Spec.Cron.IsManual)
+            throw ApiProblemFactory.CreateRefused(
+                $"Service '{service.FullName}' is in a preview, which does not follow the schedules of production. Set its x-gantry.cron.schedule in {StackPreview.FileName}, or start the job by hand."
             );
         if (service.IsCronSuspended == suspend)
             return service;

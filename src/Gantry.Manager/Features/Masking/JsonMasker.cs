@@ -132,7 +132,8 @@ internal sealed class JsonMasker(StateStore store, StackValueCache cache, Caller
             MaskRule.Change => MaskKnownValues(MaskRules.RemoveDetails(text), stack),
             MaskRule.File => MaskFile(text, stack),
             MaskRule.KnownValues when MaskRules.IsToken(text) => text,
-            MaskRule.KnownValues or MaskRule.Message or _ => MaskKnownValues(text, stack),
+            MaskRule.Message => ListValues(stack).Aggregate(text, (rest, values) => values.MaskMessage(rest)),
+            MaskRule.KnownValues or _ => MaskKnownValues(text, stack),
         };
 
     private string MaskFile(string base64, string? stack)
@@ -143,12 +144,16 @@ internal sealed class JsonMasker(StateStore store, StackValueCache cache, Caller
         return masked == content ? base64 : Convert.ToBase64String(Encoding.UTF8.GetBytes(masked));
     }
 
-    private string MaskKnownValues(string text, string? stack)
+    private string MaskKnownValues(string text, string? stack) =>
+        ListValues(stack).Aggregate(text, (rest, values) => values.MaskKnownValues(rest));
+
+    private List<StackValues> ListValues(string? stack)
     {
         if (stack is not null)
-            return GetValues(stack).MaskKnownValues(text);
-        _all ??= [.. _state.Stacks.Where(other => IsOnlyViewed(other.Name)).Select(other => GetValues(other.Name))];
-        return _all.Aggregate(text, (rest, values) => values.MaskKnownValues(rest));
+            return [GetValues(stack)];
+        return _all ??= [
+            .. _state.Stacks.Where(other => IsOnlyViewed(other.Name)).Select(other => GetValues(other.Name)),
+        ];
     }
 
     private StackValues GetValues(string stack)

@@ -45,7 +45,7 @@ internal sealed class StackValueCache(DataKeyCipher cipher)
         var values = new StackValues(
             canRead ? [.. revisions.Select(TryOpen).OfType<Bundle>()] : [],
             specs,
-            canRead ? secrets.Select(TryOpen).OfType<string>() : [],
+            canRead ? [.. secrets.Select(TryOpen).OfType<string>()] : [],
             [.. specs.Select(spec => $"{stack}_{spec.Name}"), .. state.Nodes.Select(node => node.Name)]
         );
         if (newest is not null && canRead)

@@ -35,12 +35,13 @@ internal sealed partial class StackValues
     private readonly HashSet<string> _sentFiles;
     private readonly List<string> _forms;
     private readonly SearchValues<string> _anyForm;
+    private readonly List<string> _shortSecrets;
 
     /// <param name="names">Names that stay visible, besides those of images and hosts.</param>
     public StackValues(
         List<Bundle> bundles,
         List<ServiceSpec> services,
-        IEnumerable<string> secrets,
+        List<string> secrets,
         IEnumerable<string> names
     )
     {
@@ -64,6 +65,10 @@ internal sealed partial class StackValues
             part.Length >= MinLength && !visible.Contains(part, StringComparison.Ordinal)
         );
         _anyForm = SearchValues.Create([.. _forms], StringComparison.Ordinal);
+        _shortSecrets =
+        [
+            .. secrets.Select(value => value.Trim()).Where(value => value.Length is > 0 and < MinLength).Distinct(),
+        ];
     }
 
     /// <summary>Whether a client has sent this content as a file, in which no variable is replaced.</summary>
@@ -74,6 +79,12 @@ internal sealed partial class StackValues
 
     public string MaskKnownValues(string text) =>
         text.AsSpan().ContainsAny(_anyForm) ? _forms.Aggregate(text, MaskValue) : text;
+
+    /// <summary>Also masks short secrets, as whole words. Only for texts that no client parses, such as the lines of a log.</summary>
+    public string MaskMessage(string text) =>
+        _shortSecrets.Aggregate(MaskKnownValues(text), (rest, value) =>
+            WholeWords.Replace(rest, value, MaskedValue.Text)
+        );
 
     private bool IsLiteral(string line)
     {

@@ -57,7 +57,7 @@ internal static class SecretVersionSelector
                 IsUsed(stack, SecretKind.Secret, secret.Name)
                 && state.FindSecret(SecretKind.Secret, secret.Name) is null
             )
-                yield return $"The secret {secret.Name} has no value yet. Set it with: gantry secret set {FormatArguments(stack, secret)}";
+                yield return DescribeMissingValue(state, stack, secret);
         }
 
         foreach (var encrypted in pendingValues)
@@ -112,6 +112,18 @@ internal static class SecretVersionSelector
         }
 
         return hasChanged;
+    }
+
+    /// <summary>Says how all previews of a stack get a value for a secret that has <c>stored: true</c>.</summary>
+    public static string AdviseForPreviews(string parent) =>
+        $"For all previews, replace the secret in {StackPreview.FileName} by '!override {{x-gantry: {{generate: 32}}}}', or by '!override {{environment: NAME}}' with: gantry env set -p {parent} --previews NAME";
+
+    private static string DescribeMissingValue(Snapshot state, StackSpec stack, SecretSpec secret)
+    {
+        var command = $"gantry secret set {FormatArguments(stack, secret)}";
+        return state.FindStack(stack.Name)?.Preview is { } preview
+            ? $"The secret {secret.Name} has no value yet. Set it for this preview with '{command}'. {AdviseForPreviews(preview.Parent)}"
+            : $"The secret {secret.Name} has no value yet. Set it with: {command}";
     }
 
     private static string FormatArguments(StackSpec stack, SecretSpec secret) =>

@@ -64,11 +64,13 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher ciphe
         if (SecretTemplateChecks.Validate(context.Tx.State, cipher, encrypted) is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
         var newest = Store(context, existing, encrypted, newOwner);
-        if (newest.Version != existing?.Version)
-            context.RecordEvent(
-                EventType.SecretSet,
-                $"{context.Actor} set {SecretKindNames.Format(encrypted.Kind)} {encrypted.Name} to version {newest.Version}."
-            );
+        if (newest.Version == existing?.Version)
+            return newest;
+        context.RereadRefusedSources(newest);
+        context.RecordEvent(
+            EventType.SecretSet,
+            $"{context.Actor} set {SecretKindNames.Format(encrypted.Kind)} {encrypted.Name} to version {newest.Version}."
+        );
         return newest;
     }
 

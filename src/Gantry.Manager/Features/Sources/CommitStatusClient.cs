@@ -70,7 +70,7 @@ internal sealed class CommitStatusClient(string token, TimeProvider time)
         var body = new JsonObject
         {
             ["state"] = FormatState(status.Outcome, api.IsGitLab),
-            [api.IsGitLab ? "name" : "context"] = $"gantry/{stack}",
+            [api.IsGitLab ? "name" : "context"] = $"gantry/{status.Preview ?? stack}",
             ["description"] = Describe(status.Outcome),
         };
         if (link is not null)
@@ -108,7 +108,7 @@ internal sealed class CommitStatusClient(string token, TimeProvider time)
         {
             CommitOutcome.Pending => "pending",
             CommitOutcome.Deployed => "success",
-            CommitOutcome.Skipped => isGitLab ? "canceled" : "error",
+            CommitOutcome.Skipped or CommitOutcome.Removed => isGitLab ? "canceled" : "error",
             CommitOutcome.Refused
             or CommitOutcome.Failed
             or CommitOutcome.RolledBack
@@ -125,6 +125,7 @@ internal sealed class CommitStatusClient(string token, TimeProvider time)
             CommitOutcome.Refused => "Refused. 'gantry source inspect' shows why",
             CommitOutcome.RolledBack => "Rolled back by a user",
             CommitOutcome.Skipped => "Not deployed: another change took its place",
+            CommitOutcome.Removed => "Not deployed: its preview was removed",
             CommitOutcome.Failed or CommitOutcome.Unrecognized or _ =>
                 "The release failed. 'gantry source inspect' shows why",
         };

@@ -61,6 +61,10 @@ internal sealed class CommitStatusLoop(
         if (last is { Work.IsCompleted: false } || Store.Current.FindByName<GitSource>(source.Stack) != source)
             return;
 
+        // The last request of a removed preview must not arrive after its final status.
+        if (status.Preview is { } preview && _attempts.GetValueOrDefault(preview) is { Work.IsCompleted: false })
+            return;
+
         // A change of the source may be a new token, which is tried at once.
         var hasFailed = last is not null && !await last.Work && last.StartedAt > source.UpdatedAt;
         var now = Time.GetUtcNow();
@@ -76,13 +80,14 @@ internal sealed class CommitStatusLoop(
         if (status.Outcome == CommitOutcome.Pending)
             await UpdateAsync(source, (_, reporting) => AddPending(reporting, status.Commit), ct);
 
-        var isCurrent = status.Commit == source.Commit!.Id;
+        var isCurrent = status.Preview is null && status.Commit == source.Commit!.Id;
         var link =
             status.Outcome == CommitOutcome.Deployed ? CommitStatusRules.FindUrl(Store.Current, source.Stack) : null;
         try
         {
             var client = new CommitStatusClient(reader.OpenCredentials(source).StatusToken!, Time);
-            await client.PostAsync(source.Reporting!, source.Stack, status, link, ct);
+            if (!CommitStatusRules.IsObsolete(Store.Current, status))
+                await client.PostAsync(source.Reporting!, source.Stack, status, link, ct);
         }
         catch (GitException ex) when (ex.IsPermanent && !isCurrent)
         {
@@ -94,7 +99,14 @@ internal sealed class CommitStatusLoop(
             return false;
         }
 
-        await UpdateAsync(source, (_, reporting) => RecordPosted(reporting, status, isCurrent), ct);
+        await UpdateAsync(
+            source,
+            (_, reporting) =>
+                status.Preview is null
+                    ? RecordPosted(reporting, status, isCurrent)
+                    : RecordPostedForPreview(reporting, status),
+            ct
+        );
         return true;
     }
 
@@ -118,6 +130,13 @@ internal sealed class CommitStatusLoop(
                 status.Outcome == CommitOutcome.Pending
                     ? reporting.PendingCommits
                     : [.. (reporting.PendingCommits ?? []).Except([status.Commit])],
+            Problem = null,
+        };
+
+    private static CommitStatusReporting RecordPostedForPreview(CommitStatusReporting reporting, CommitStatus status) =>
+        reporting with
+        {
+            PreviewStatuses = [.. (reporting.PreviewStatuses ?? []).Except([status])],
             Problem = null,
         };
 

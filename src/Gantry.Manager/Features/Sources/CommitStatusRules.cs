@@ -8,7 +8,7 @@ namespace Gantry.Manager.Features.Sources;
 /// <summary>Decides which status a source must post next. Pure.</summary>
 internal static class CommitStatusRules
 {
-    /// <returns>The status of the source's commit first, then those of older commits that are still shown as pending; null if none is due.</returns>
+    /// <returns>The status of the source's commit first, then those of older commits that are still shown as pending, also for removed previews; null if none is due.</returns>
     public static CommitStatus? FindNext(Snapshot state, GitSource source)
     {
         if (source is not { Reporting: { } reporting, Commit.Id: var commit })
@@ -18,8 +18,13 @@ internal static class CommitStatusRules
         return (reporting.PendingCommits ?? [])
             .Where(older => older != commit)
             .Select(older => new CommitStatus(older, GetOwnOutcome(state, source.Stack, older)))
-            .FirstOrDefault(status => status.Outcome != CommitOutcome.Pending);
+            .FirstOrDefault(status => status.Outcome != CommitOutcome.Pending)
+            ?? reporting.PreviewStatuses?.FirstOrDefault();
     }
+
+    /// <summary>Whether the removed preview of a status was created again at that commit, and so posts its own.</summary>
+    public static bool IsObsolete(Snapshot state, CommitStatus status) =>
+        status.Preview is { } preview && state.FindByName<GitSource>(preview)?.Commit?.Id == status.Commit;
 
     /// <summary>Returns a preview's own URL, or the first one of a stack that has a host name; null if there is none.</summary>
     public static string? FindUrl(Snapshot state, string stack) =>

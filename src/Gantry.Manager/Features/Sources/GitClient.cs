@@ -27,6 +27,11 @@ internal sealed class GitClient(
 
     public const string BranchPrefix = "refs/heads/";
 
+    /// <summary>Stands for the default branch on a server that does not tell its name.</summary>
+    public const string Head = "HEAD";
+
+    private const string DefaultPrefix = $"ref: {BranchPrefix}";
+
     private const int MaxMemoryKibibytes = 2 << 20;
     private const int MaxErrorLength = 600;
     private const string HostAlias = "git-server";
@@ -62,21 +67,21 @@ internal sealed class GitClient(
     public async Task<(string Ref, string Commit)> ResolveAsync(string? name, CancellationToken ct)
     {
         string[] refs =
-            name is null ? ["HEAD"]
+            name is null ? [Head]
             : name.StartsWith("refs/", StringComparison.Ordinal) ? [name]
             : [$"refs/heads/{name}", $"refs/tags/{name}"];
 
         // An annotated tag lists its commit under a second name.
         var wanted = refs.Concat(refs.Select(reference => reference + "^{}"));
-        string[] command = name is null ? ["ls-remote"] : ["ls-remote", "--heads", "--tags"];
+        string[] command = name is null ? ["ls-remote", "--symref"] : ["ls-remote", "--heads", "--tags"];
         var listed = await RunRemoteAsync(repository: null, origin, command, [.. wanted], ct);
-        var commits = listed
-            .Split('\n')
-            .Select(line => line.Split('\t'))
+        var lines = listed.Split('\n').Select(line => line.Split('\t')).ToList();
+        var commits = lines
+            .Where(words => !words[0].StartsWith("ref: ", StringComparison.Ordinal))
             .ToLookup(words => words[^1], words => words[0]);
         return Array.FindAll(refs, commits.Contains) switch
         {
-            [var found] => (found, commits[found + "^{}"].Concat(commits[found]).First()),
+            [var found] => (FindTarget(lines, found) ?? found, commits[found + "^{}"].Concat(commits[found]).First()),
             [] when name is null => throw new GitException(
                 $"{origin} has no default branch. Push a commit, or name a branch with --ref."
             ),
@@ -87,15 +92,21 @@ internal sealed class GitClient(
         };
     }
 
+    /// <returns>The full name of the branch that <paramref name="reference"/> stands for; null unless that is <see cref="Head"/>.</returns>
+    private static string? FindTarget(List<string[]> lines, string reference) =>
+        lines.Find(words => words[^1] == reference && words[0].StartsWith(DefaultPrefix, StringComparison.Ordinal))
+            is { } line
+            ? BranchPrefix + line[0][DefaultPrefix.Length..]
+            : null;
+
     /// <returns>The commit of each branch by its short name, and the name of the default branch if the server tells it.</returns>
     public async Task<(Dictionary<string, string> Commits, string? Default)> ListBranchesAsync(CancellationToken ct)
     {
-        const string DefaultPrefix = $"ref: {BranchPrefix}";
         var listed = await RunRemoteAsync(
             repository: null,
             origin,
             ["ls-remote", "--symref"],
-            ["HEAD", $"{BranchPrefix}*"],
+            [Head, $"{BranchPrefix}*"],
             ct
         );
         var (commits, defaultBranch) = (new Dictionary<string, string>(), (string?)null);
@@ -103,7 +114,7 @@ internal sealed class GitClient(
         {
             if (line.Split('\t') is not [var target, var name])
                 continue;
-            if (name == "HEAD" && target.StartsWith(DefaultPrefix, StringComparison.Ordinal))
+            if (name == Head && target.StartsWith(DefaultPrefix, StringComparison.Ordinal))
                 defaultBranch = target[DefaultPrefix.Length..];
             else if (name.StartsWith(BranchPrefix, StringComparison.Ordinal) && target.All(char.IsAsciiHexDigit))
                 commits[name[BranchPrefix.Length..]] = target;

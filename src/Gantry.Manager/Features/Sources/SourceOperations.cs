@@ -290,7 +290,9 @@ internal sealed partial class SourceOperations(
         return takesOver
             ? source with
             {
-                Owner = caller is { Credential: null, IsLimited: false } ? null : caller.Name,
+                Owner = caller is { Credential: null, IsLimited: false } or { Name: UserCredentialItem.AdminName }
+                    ? null
+                    : caller.Name,
                 IsOwnerRemoved = false,
             }
             : source;
@@ -394,7 +396,7 @@ internal sealed partial class SourceOperations(
             : source;
 
     private static GitSource? WithPinnedRef(GitSource? source, string reference) =>
-        source is null ? null : source with { PinnedRef = source.Settings.Ref is null ? null : reference };
+        source is null ? null : source with { PinnedRef = reference == GitClient.Head ? null : reference };
 
     private IEnumerable<string> FindWarnings(string stack, StackChangeOutcome outcome)
     {

@@ -55,6 +55,7 @@ internal sealed class SourcePoller(
                 {
                     IsUnattended = true,
                 };
+                await PinDefaultBranchAsync(source, newest.Value.Ref, ct);
                 if (source.Settings.Previews is not null)
                     await UpdatePreviewsAsync(git, source, ct);
 
@@ -195,6 +196,12 @@ internal sealed class SourcePoller(
             return Task.CompletedTask;
         return RecordRefusalAsync(source, new GitCommit(commit, ""), failure.Message, ct);
     }
+
+    // For a source that an earlier version has stored.
+    private Task PinDefaultBranchAsync(GitSource source, string reference, CancellationToken ct) =>
+        source is { PinnedRef: null, Settings.Ref: null } && reference != GitClient.Head
+            ? UpdateAsync(source, (_, current) => current with { PinnedRef = reference }, ct)
+            : Task.CompletedTask;
 
     private async Task UpdatePreviewsAsync(GitClient git, GitSource source, CancellationToken ct)
     {

@@ -37,9 +37,18 @@ internal sealed partial class ChangeVariablesOperation(
             change = change with { Set = Apply(new(change.Set), import.Variables) };
         }
 
-        return change.ForPreviews
+        var state = executor.State;
+        var report = change.ForPreviews
             ? await executor.RunAsync(context => ChangeForPreviews(context, name, change), call, ct)
             : await ChangeAsync(name, change, condition, call, ct);
+        if (report.Outcome.IsRefusal)
+            return report;
+
+        var before = cipher.OpenVariables(state, change.ForPreviews ? StackPreview.GetEnvironmentName(name) : name);
+        return report with
+        {
+            Warnings = [.. report.Warnings, .. OldValueFinder.FindWarnings(before, Apply(change, before))],
+        };
     }
 
     // Their sources deploy the previews again.

@@ -49,12 +49,13 @@ internal sealed class DeployStackOperation(
         if (read.IsRefused)
             return executor.Refuse(read.Refusal, call);
 
-        if (await heldPorts.FindProblemsAsync(read.Value.NewPorts, ct) is [_, ..] held)
-            return executor.Refuse(StackChangeOutcome.Rejected.FromProblems(held), call);
-
         var resolved = await resolver.ResolveAsync(read.Value, condition, call, extension.LookUpImages, ct);
         if (resolved.IsRefused)
             return executor.Refuse(resolved.Refusal, call);
+
+        // Only now is it known that the caller may deploy the stack.
+        if (await heldPorts.FindProblemsAsync(read.Value.NewPorts, call.Caller, ct) is [_, ..] held)
+            return executor.Refuse(StackChangeOutcome.Rejected.FromProblems(held), call);
 
         var report = await CommitAsync(resolved.Value, extension, ct);
         return await files.CompleteAsync(report, resolved.Value.Project, ct);

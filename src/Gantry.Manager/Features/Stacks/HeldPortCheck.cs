@@ -1,3 +1,4 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
 using Gantry.Model.Services;
 using Gantry.Wire;
@@ -10,8 +11,13 @@ namespace Gantry.Manager.Features.Stacks;
 /// </summary>
 internal sealed class HeldPortCheck(NodeClient nodes)
 {
+    /// <param name="caller">Only an operator learns which program it is.</param>
     /// <returns>One sentence for each such port. A node that does not answer refuses nothing.</returns>
-    public async Task<List<string>> FindProblemsAsync(IReadOnlyList<PublishedPort> ports, CancellationToken ct)
+    public async Task<List<string>> FindProblemsAsync(
+        IReadOnlyList<PublishedPort> ports,
+        Caller caller,
+        CancellationToken ct
+    )
     {
         if (ports.Count == 0)
             return [];
@@ -24,7 +30,8 @@ internal sealed class HeldPortCheck(NodeClient nodes)
             // A port of the mode host is needed only on the node of its task.
             where same.Key.Mode != PublishMode.Host || same.Count() == results.Answers.Count + results.Failures.Count
             let first = same.First()
-            select $"Cannot publish port {same.Key.Published}/{same.Key.Protocol}: on node {first.Node.Name}, {first.Held.Holder} listens on it. Choose another port or host address, or stop that program first.",
+            let program = caller.Access >= AccessLevel.Operate ? first.Held.Holder : "another program"
+            select $"Cannot publish port {same.Key.Published}/{same.Key.Protocol}: on node {first.Node.Name}, {program} listens on it. Choose another port or host address, or stop that program first.",
         ];
     }
 }

@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using Gantry.Model.Ingress;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
@@ -75,10 +73,10 @@ internal static class PreviewRules
             return route;
 
         // A salt would change the route at each deploy. A generated password is too long to be found by its hash.
-#pragma warning disable CA5350
-        var hash = Convert.ToBase64String(SHA1.HashData(Encoding.UTF8.GetBytes(password)));
-#pragma warning restore CA5350
-        return route with { BasicAuthUsers = [$"{StackPreview.UserName}:{{SHA}}{hash}"] };
+        return route with
+        {
+            BasicAuthUsers = [$"{StackPreview.UserName}:{HtpasswdSha1.Hash(password)}"],
+        };
     }
 
     // The engine also accepts the beginning of an ID.

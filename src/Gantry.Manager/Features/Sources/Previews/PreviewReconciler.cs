@@ -63,6 +63,8 @@ internal static class PreviewReconciler
         var isUnchanged = parent.SeenBranches?.ToHashSet().SetEquals(seen) is true;
         return parent with
         {
+            // A removed preview has left its pending commits there.
+            Reporting = tx.State.FindByName<GitSource>(parent.Stack)?.Reporting,
             SeenBranches = isUnchanged ? parent.SeenBranches : seen,
             PreviewProblem = problems is [] ? null : string.Join('\n', problems.Take(MaxShownProblems)),
         };
@@ -113,7 +115,7 @@ internal static class PreviewReconciler
             return null;
         if (own?.RepositoryUrl == parent.RepositoryUrl)
             return own;
-        return parent with { Posted = null, PendingCommits = null, Problem = null };
+        return parent with { Posted = null, PendingCommits = null, PreviewStatuses = null, Problem = null };
     }
 
     // Removal deletes all that has the name of the stack, so a preview must find none of it.

@@ -4,6 +4,7 @@ using Gantry.Compose.Reading;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Ingress;
+using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -220,17 +221,20 @@ internal sealed class PreviewSetup(StateStore store, DataKeyCipher cipher, Commi
 
     private static IEnumerable<string> DescribeInputs(string parent, CommitFiles files)
     {
-        var bundle = files.Gathered.Bundle;
-        var variables = files.ListDotenvVariables();
+        var envFiles = files.ListEnvFiles().ToList();
         var configs = files.Stack?.Configs.Select(config => config.File) ?? [];
-        List<string> inputs =
-        [
-            .. variables is [] ? [] : (string[])[$".env (with {string.Join(", ", variables)})"],
-            .. bundle.Files.Select(file => file.Path).Except(configs).OfType<string>(),
-        ];
-        var handed = inputs is [] ? "its compose files" : $"its compose files, {string.Join(", ", inputs)}";
-        yield return $"Previews get no stored variable or secret of {parent}, but all that the repository has: {handed}. Check that none of it names a production database or account. Store other values with: gantry env set -p {parent} --previews NAME=VALUE";
+        var others = files.Gathered.Bundle.Files.Select(file => file.Path).Except(configs).Except(envFiles);
+        var handed = string.Join(", ", others.Prepend("its compose files"));
+        yield return $"Previews get no stored variable or secret of {parent}, but these files of the repository: {handed}. Check that none of them names a production database or account. Store other values with: gantry env set -p {parent} --previews NAME=VALUE";
+
+        var variables = string.Join(", ", files.ListDotenvVariables());
+        var described = envFiles.Select(path => path == ".env" && variables != "" ? $".env (with {variables})" : path);
+        if (envFiles.Count > 0)
+            yield return $"They get these env files only if an operator accepts them: {string.Join(", ", described)}.";
     }
+
+    private static string RemovePrefix(string name, string prefix) =>
+        name.StartsWith(prefix, StringComparison.Ordinal) ? name[prefix.Length..] : name;
 
     private List<string> FindRefusals(StackPreview preview, CommitFiles files)
     {
@@ -258,7 +262,7 @@ internal sealed class PreviewSetup(StateStore store, DataKeyCipher cipher, Commi
             ),
             .. from secret in stack.Secrets
             where secret.IsStored && secret.GeneratedLength is null
-            select $"Only {preview.Parent} has a value for the secret {secret.Name[(stack.Name.Length + 1)..]}. In {StackPreview.FileName}, replace it with one that has 'generate'.",
+            select $"Only {preview.Parent} has a value for the secret {RemovePrefix(secret.Name, $"{stack.Name}_")}. {SecretVersionSelector.AdviseForPreviews(preview.Parent)}",
             .. caller.CheckDeploy(store.Current, stack) is { } forbidden ? [forbidden.Reason] : (string[])[],
         ];
     }
