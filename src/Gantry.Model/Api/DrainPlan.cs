@@ -10,6 +10,12 @@ public sealed record DrainPlan(IReadOnlyList<DrainPlanVolume> Volumes, IReadOnly
     /// Sentences for display; null if there is nothing.
     /// </summary>
     public string? OtherObstacle { get; init; }
+
+    /// <summary>Names the services that a forced drain would leave without a running task. For display; null if there are none.</summary>
+    public string? Outage { get; init; }
+
+    /// <summary>The drain is refused without <c>force</c>.</summary>
+    public bool NeedsForce { get; init; }
 }
 
 /// <summary>A volume that ties services to the node being drained.</summary>

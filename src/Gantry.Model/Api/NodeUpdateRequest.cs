@@ -10,7 +10,7 @@ public sealed record NodeUpdateRequest(
     IReadOnlyList<string>? LabelRemove = null
 )
 {
-    /// <summary>Drains the node even if services stop because their volumes are on it.</summary>
+    /// <summary>Drains the node even if that stops services.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Force { get; init; }
 

@@ -260,7 +260,7 @@ public sealed class NodeFailureTests
         await cluster.DeployAsync("shop", Shop);
         var before = cluster.ListContainerIds();
 
-        await cluster.RunAsync("node update one --availability drain");
+        await cluster.RunAsync("node drain one --force --detach");
         await cluster.AdvanceUntilAsync(() => cluster.RunningContainers() is []);
 
         var tasks = await cluster.ListAsync<TaskItem>("ps shop");

@@ -40,7 +40,7 @@ public sealed class ReleaseCommandTests
         Assert.Equal(["3 v1", "4 v1"], cluster.ListVersions().TakeLast(2));
 
         await cluster.RunAsync("deployment resume shop");
-        await cluster.RunAsync("node drain one");
+        await cluster.RunAsync("node drain one --force");
         Assert.Empty(cluster.RunningContainers());
         await cluster.RunAsync("node uncordon one");
         await cluster.RunAsync("deployment watch shop");

@@ -235,7 +235,7 @@ public sealed class PageTests
         await engine.RunDockerAsync(Ct, "exec", database, "killall", "-STOP", "sleep");
         await browser.OpenAsync("nodes/m2");
         await Button("Drain").ClickAsync();
-        await page.GetByText("The data of shop_db is on this node only").WaitForAsync();
+        await page.GetByText("Draining m2 stops shop_db").WaitForAsync();
         problems.AddRange(await browser.InspectAsync("busy-dialog"));
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Drain" }).ClickAsync();
         await Heading("still to leave").WaitForAsync();

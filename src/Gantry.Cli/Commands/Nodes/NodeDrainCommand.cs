@@ -22,7 +22,7 @@ internal static class NodeDrainCommand
         var force = new Option<bool>("--force")
         {
             Description =
-                "Drain the node even if services stop because their volumes are on it, or a dependency is down",
+                "Drain the node even if services stop because no other node can run them, their data is on it, or a dependency is down",
         };
         return new Command(
             "drain",
@@ -52,6 +52,9 @@ internal static class NodeDrainCommand
                         $"When the move has ended, go on with: gantry node drain {name} --move-volumes"
                     );
 
+                if (context.Get(force))
+                    await WarnOfOutageAsync(context, name, plan, context.Get(moveVolumes), ct);
+
                 // In a dry run the volumes have not moved.
                 var request = new NodeUpdateRequest(NodeAvailability.Drain)
                 {
@@ -69,7 +72,7 @@ internal static class NodeDrainCommand
             });
     }
 
-    /// <summary>Reports what cannot leave the node. The server refuses a drain that leaves volumes behind.</summary>
+    /// <summary>Reports what cannot leave the node. The server refuses a drain that stops services.</summary>
     private static async Task<DrainPlan> CheckPlanAsync(
         CommandContext context,
         string node,
@@ -79,7 +82,10 @@ internal static class NodeDrainCommand
     )
     {
         var plan = await GetPlanAsync(context, node, ct);
-        foreach (var task in plan.Tasks)
+
+        // Otherwise the server's refusal has these sentences.
+        var isRefusedForTasks = !isForced && plan is { NeedsForce: true, Volumes: [], OtherObstacle: null };
+        foreach (var task in isRefusedForTasks ? [] : plan.Tasks)
             context.Printer.WriteWarning(task);
         if (isForced && plan.OtherObstacle is { } obstacle)
             context.Printer.WriteWarning($"The drain stops a service. {obstacle}");
@@ -100,6 +106,26 @@ internal static class NodeDrainCommand
                 Details = staying.ConvertAll(v => v.Describe()),
             };
         return plan;
+    }
+
+    // The services of the volumes that have moved no longer stop. A dry run moves none, so it cannot tell.
+    private static async Task WarnOfOutageAsync(
+        CommandContext context,
+        string node,
+        DrainPlan plan,
+        bool movesVolumes,
+        CancellationToken ct
+    )
+    {
+        if (movesVolumes && plan.Volumes.Any(volume => volume.Target is not null))
+        {
+            if (context.IsDryRun)
+                return;
+            plan = await GetPlanAsync(context, node, ct);
+        }
+
+        if (plan.Outage is { } outage)
+            context.Printer.WriteWarning(outage);
     }
 
     /// <returns>False if the user has interrupted it.</returns>

@@ -103,18 +103,21 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
         if (request.Availability is NodeAvailability.Unrecognized)
             return "The availability must be active, pause or drain.";
 
-        // On a node that is down, the services have stopped anyway.
-        var stopsTasks =
-            request is { Availability: NodeAvailability.Drain, Force: false }
-            && node is { Availability: not NodeAvailability.Drain, State: not NodeState.Down };
-        if (!stopsTasks)
+        if (request is not { Availability: NodeAvailability.Drain, Force: false })
             return null;
-        if (DrainPlanBuilder.FindOtherObstacle(state, node, now) is { } obstacle)
-            return $"Draining {node.Name} would stop a service. {obstacle} To stop it, run 'gantry node drain {node.Name} --force'.";
-        if (DrainPlanBuilder.FindVolumes(state, node, now) is { Count: > 0 } volumes)
-            return $"Draining {node.Name} would stop services that cannot run elsewhere without their data. {string.Join(' ', volumes.Select(v => v.Describe()))} "
-                + $"Move the volumes with 'gantry node drain {node.Name} --move-volumes', or stop these services with 'gantry node drain {node.Name} --force'.";
-        return null;
+        var plan = DrainPlanBuilder.Build(state, node, now);
+        return plan.NeedsForce ? $"{plan.Outage} {DescribeRefusal(plan, node.Name)}".TrimStart() : null;
+    }
+
+    private static string DescribeRefusal(DrainPlan plan, string node)
+    {
+        var force = $"'gantry node drain {node} --force'";
+        if (plan.OtherObstacle is { } obstacle)
+            return $"{(plan.Outage is null ? $"Draining {node} would stop a task. " : "")}{obstacle} To stop it, run {force}.";
+        if (plan.Volumes.Count == 0)
+            return string.Join(' ', [.. plan.Tasks, $"To accept that, run {force}."]);
+        return $"Some services cannot run elsewhere without their data. {string.Join(' ', plan.Volumes.Select(volume => volume.Describe()))} "
+            + $"Move the volumes with 'gantry node drain {node} --move-volumes', or stop these services with {force}.";
     }
 
     private static SortedDictionary<string, string> MergeLabels(Node node, NodeUpdateRequest request)

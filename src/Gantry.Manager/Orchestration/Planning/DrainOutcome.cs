@@ -8,7 +8,8 @@ using Gantry.Model.Tasks;
 namespace Gantry.Manager.Orchestration.Planning;
 
 /// <summary>The tasks that a drain would not replace, by the same simulation as a plan. Pure.</summary>
-internal sealed record DrainOutcome(IReadOnlyList<UnreplacedTask> Unreplaced)
+/// <param name="Stopped">The full names of the services that run now, and would have no task in service.</param>
+internal sealed record DrainOutcome(IReadOnlyList<UnreplacedTask> Unreplaced, IReadOnlyList<string> Stopped)
 {
     /// <summary>The first task whose replacement would wait for another service, as a sentence; null if there is none.</summary>
     public string? DescribeWaitingReplacement() =>
@@ -19,12 +20,9 @@ internal sealed record DrainOutcome(IReadOnlyList<UnreplacedTask> Unreplaced)
     /// <param name="isForced">See <see cref="Node.IsDrainForced"/>.</param>
     public static DrainOutcome Simulate(Snapshot before, Node node, bool isForced, DateTimeOffset now)
     {
-        var serving = before
-            .GetTasksOnNode(node.Id)
-            .Where(task => task is { IsInService: true, Slot: > 0, Run: null })
-            .ToList();
+        var serving = before.GetTasksOnNode(node.Id).Where(task => task is { IsInService: true, Run: null }).ToList();
         if (serving.Count == 0)
-            return new DrainOutcome([]);
+            return new DrainOutcome([], []);
 
         var limits = new CommitSizeLimits(int.MaxValue, Bytes: null);
         var tx = new Transaction(before, limits, static () => { });
@@ -40,8 +38,20 @@ internal sealed record DrainOutcome(IReadOnlyList<UnreplacedTask> Unreplaced)
             IdGenerator.CreateSeeded(int.MaxValue),
             failing
         );
-        var unreplaced = serving.Select(task => FindUnreplaced(after, task)).OfType<UnreplacedTask>();
-        return new DrainOutcome([.. unreplaced.OrderBy(task => task.Task.Name, StringComparer.Ordinal)]);
+        var unreplaced = serving
+            .Where(task => task.Slot > 0)
+            .Select(task => FindUnreplaced(after, task))
+            .OfType<UnreplacedTask>()
+            .OrderBy(task => task.Task.Name, StringComparer.Ordinal)
+            .ToList();
+
+        // The task of a global service has no slot, and no replacement.
+        var stopped = serving
+            .Where(task => task.Slot == 0)
+            .Concat(unreplaced.Select(task => task.Task))
+            .Where(task => !after.GetTasks(task.ServiceId).Any(other => other.IsInService))
+            .Select(task => $"{task.Stack}_{task.Service}");
+        return new DrainOutcome(unreplaced, [.. stopped.Distinct().Order(StringComparer.Ordinal)]);
     }
 
     // A plan assumes that everything starts. A drain must not count on a service that fails now.

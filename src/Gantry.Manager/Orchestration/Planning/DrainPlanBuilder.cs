@@ -15,25 +15,42 @@ internal static class DrainPlanBuilder
         var volumes = FindVolumes(state, node, now);
         var withData = volumes.SelectMany(volume => volume.Services).ToHashSet();
         List<string> tasks = [];
-        var unreplaced = DrainOutcome.Simulate(state, node, isForced: true, now).Unreplaced;
-        foreach (var task in unreplaced.DistinctBy(task => task.Task.ServiceId))
+        var outcome = DrainOutcome.Simulate(state, node, isForced: true, now);
+        foreach (var task in outcome.Unreplaced.DistinctBy(task => task.Task.ServiceId))
         {
             var service = $"{task.Task.Stack}_{task.Task.Service}";
             if (task.Obstacle == ReplacementObstacle.Placement && !withData.Contains(service))
                 tasks.Add($"No other node can run {service} ({task.Reason}).");
         }
 
-        return new DrainPlan(volumes, tasks) { OtherObstacle = FindOtherObstacle(state, node, now) };
+        var obstacle = FindOtherObstacle(state, node, volumes, now);
+        var stopsServices = volumes.Count > 0 || obstacle is not null || outcome.Stopped.Count > 0;
+        return new DrainPlan(volumes, tasks)
+        {
+            OtherObstacle = obstacle,
+            Outage =
+                outcome.Stopped.Count == 0
+                    ? null
+                    : $"Draining {node.Name} stops {string.Join(", ", outcome.Stopped)} until the node is uncordoned.",
+            // On a node that is down, the services have stopped anyway.
+            NeedsForce =
+                stopsServices && node is { Availability: not NodeAvailability.Drain, State: not NodeState.Down },
+        };
     }
 
     /// <inheritdoc cref="DrainPlan.OtherObstacle"/>
-    public static string? FindOtherObstacle(Snapshot state, Node node, DateTimeOffset now)
+    private static string? FindOtherObstacle(
+        Snapshot state,
+        Node node,
+        List<DrainPlanVolume> volumes,
+        DateTimeOffset now
+    )
     {
         if (HostFolderRules.FindPinned(state, node.Id).FirstOrDefault() is ({ } service, { } folder))
             return HostFolderMessages.DescribePin(state, service, folder);
 
         // Replacements would wait for the services of those volumes, which can be moved.
-        if (FindVolumes(state, node, now).Count > 0)
+        if (volumes.Count > 0)
             return null;
         return DrainOutcome.Simulate(state, node, isForced: false, now).DescribeWaitingReplacement();
     }

@@ -1,0 +1,61 @@
+using Gantry.Cli.Output;
+using Gantry.SimulatedTests.Simulation;
+
+namespace Gantry.SimulatedTests.Nodes;
+
+/// <summary>A drain that would stop services.</summary>
+public sealed class DrainOutageTests
+{
+    private const string Stateless = """
+        services:
+          agent: {image: 'sim:runs', deploy: {mode: global}}
+          web: {image: 'sim:runs'}
+        """;
+
+    [Theory]
+    [InlineData(Stateless, "shop_agent, shop_web")]
+    [InlineData("services: {agent: {image: 'sim:runs', deploy: {mode: global}}}", "shop_agent")]
+    [InlineData($"{Stateless}\n  db: {{image: 'sim:runs', volumes: ['/d']}}", "shop_agent, shop_db, shop_web")]
+    public async Task On_a_single_server_it_names_all_services_and_needs_force(string compose, string services)
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", compose);
+        var before = cluster.ListContainerIds();
+
+        var refused = await cluster.RunAsync("node drain one", ExitCode.Error);
+        await cluster.RunAsync("node update one --availability drain", ExitCode.Error);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        Assert.Equal(before, cluster.ListContainerIds());
+        var forced = await cluster.RunAsync("node drain one --force");
+
+        Assert.Empty(cluster.RunningContainers());
+        Assert.All([refused.Error, forced.Error], text =>
+            Assert.Contains($"stops {services} until", text, StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task Services_that_go_on_elsewhere_need_no_force()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.DeployAsync("shop", Stateless);
+
+        await cluster.RunAsync($"node drain {cluster.RunningContainers("shop_web").Single().Node}");
+
+        Assert.Equal(2, cluster.RunningContainers().Count);
+    }
+
+    [Fact]
+    public async Task Only_the_service_that_no_other_node_can_run_is_named()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.DeployAsync(
+            "shop",
+            $"{Stateless}\n  tied: {{image: 'sim:runs', deploy: {{placement: {{constraints: [node.name == two]}}}}}}"
+        );
+
+        var refused = await cluster.RunAsync("node drain two", ExitCode.Error);
+
+        Assert.Contains("stops shop_tied until", refused.Error, StringComparison.Ordinal);
+    }
+}
