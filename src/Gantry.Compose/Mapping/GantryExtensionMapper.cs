@@ -65,6 +65,7 @@ internal static class GantryExtensionMapper
             ["release"] = RolloutPolicyMapper.Read,
             ["standby"] = static (s, v) => s.Standby = StandbyPolicyMapper.Read(v),
             ["secret_env"] = SecretMountMapper.ReadVariables,
+            ["local_folders"] = static (s, v) => s.LocalFolders.AddRange(v.ReadItems()),
             ["shared_folders"] = static (s, v) => s.SharedFolders.AddRange(v.ReadItems()),
             ["strategy"] = static (s, v) =>
                 s.Placement = v.TryChoice(SchedulingStrategyNames.All, out var strategy)

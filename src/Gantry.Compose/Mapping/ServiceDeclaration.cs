@@ -83,6 +83,9 @@ internal sealed class ServiceDeclaration(string name, YamlValue value, DeclaredS
     /// <summary>The items of <c>x-gantry.shared_folders</c>.</summary>
     public List<YamlValue> SharedFolders { get; } = [];
 
+    /// <summary>The items of <c>x-gantry.local_folders</c>.</summary>
+    public List<YamlValue> LocalFolders { get; } = [];
+
     /// <summary>The value of <c>x-gantry.job</c>.</summary>
     public ComposeJobDeclaration? Job { get; set; }
 

@@ -78,7 +78,8 @@ internal sealed class ServiceSpecBuilder(
             Restart = ResolveRestartPolicy(),
             Placement = new AffinityResolver(declaration, all, active).BuildPlacement() with
             {
-                SharedFolders = SharedFolderMapper.Resolve(declaration, mounts),
+                SharedFolders = HostFolderMapper.Resolve(declaration.SharedFolders, mounts),
+                LocalFolders = HostFolderMapper.Resolve(declaration.LocalFolders, mounts),
             },
             Ports = [.. BuildPorts().Where(p => p.Mode is not PublishMode.Host)],
             Ingress = IngressRouteMapper.Complete(

@@ -128,7 +128,10 @@ public sealed class ProjectSourceScanner(string folder, ProjectBoundary? boundar
                 }
             );
             _fileCount += files.Length;
-            return new ProjectSource(path, new ProjectTree(files));
+            return new ProjectSource(path, new ProjectTree(files))
+            {
+                HasWriteAheadLog = SqliteFile.HasWriteAheadLog(real),
+            };
         }
         catch (Exception ex)
             when (((ex as AggregateException)?.InnerException ?? ex)

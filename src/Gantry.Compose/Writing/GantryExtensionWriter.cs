@@ -47,6 +47,9 @@ internal static class GantryExtensionWriter
                         .Select(s => CreateMember(s.Target, GetSecretKey(s.Source, stack)))
                 )
             )
+            .Add("local_folders", service.Placement.LocalFolders is not null, () =>
+                WriteTexts(service.Placement.LocalFolders!)
+            )
             .Add("shared_folders", service.Placement.SharedFolders is not null, () =>
                 WriteTexts(service.Placement.SharedFolders!)
             )

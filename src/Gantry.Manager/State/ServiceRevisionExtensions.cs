@@ -40,9 +40,11 @@ internal static class ServiceRevisionExtensions
             if (!service.IsSkipped)
                 service = service with { SkippedRevision = null };
             var stored = tx.State.Find(service.Id);
+            var pinning = FindPinningPaths(stored, service);
             service = service with
             {
-                PinningPaths = FindPinningPaths(stored, service),
+                PinningPaths = pinning,
+                PinsReplicas = pinning is not null && stored?.WouldPinReplicas() is not false,
                 RouteChange = FindRouteChange(stored, service, now),
             };
             tx.Put(service);
@@ -63,10 +65,13 @@ internal static class ServiceRevisionExtensions
         }
     }
 
-    /// <summary>Lets a node remember the folders of a service's first slot when the service is deleted.</summary>
+    /// <summary>Lets a node remember the folders of a service's slots when the service is deleted.</summary>
     private static void RetainHostFolders(Transaction tx, Service service)
     {
-        foreach (var folder in (service.HostFolders ?? []).Where(folder => folder is { Slot: 1, LeftAt: null }))
+        var slots = Math.Max(service.FileSpec.Replicas, 1);
+        foreach (
+            var folder in (service.HostFolders ?? []).Where(folder => folder.Slot <= slots && folder.LeftAt is null)
+        )
         {
             if (tx.State.Find(folder.Node) is not { } node)
                 continue;

@@ -18,6 +18,7 @@ public static class ConditionType
     public const string DrillFailed = "drill_failed";
     public const string EtcdOutdated = "etcd_outdated";
     public const string FolderLeftBehind = "folder_left_behind";
+    public const string FolderUnprotected = "folder_unprotected";
     public const string FrequentRestarts = "frequent_restarts";
     public const string ImageOutdated = "image_outdated";
     public const string IngressBlocked = "ingress_blocked";

@@ -19,6 +19,10 @@ public sealed record ProjectSource(string Path, ProjectTree? Tree = null, string
     /// <summary>The files come from a commit or from another system than Linux, so their owners mean nothing.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasNoOwners { get; init; }
+
+    /// <summary>It is a single file, with a SQLite database that keeps a write-ahead log.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasWriteAheadLog { get; init; }
 }
 
 /// <summary>A source without some of its entries.</summary>

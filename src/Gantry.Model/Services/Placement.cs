@@ -24,6 +24,10 @@ public sealed record Placement(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public IReadOnlyList<string>? SharedFolders { get; init; }
 
+    /// <summary>The sources of the bind mounts that keep each task on its node, also in a service that could move before. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<string>? LocalFolders { get; init; }
+
     /// <summary>Scored on every node that fits: the highest sum of weights wins.</summary>
     public IReadOnlyList<NodePreference> Preferences
     {

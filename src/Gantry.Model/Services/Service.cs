@@ -125,6 +125,13 @@ public sealed record Service(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public IReadOnlyList<string>? PinningPaths { get; init; }
 
+    /// <summary>Each of several replicas waits for its <see cref="PinningPaths"/> too. False if they ran before that rule.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool PinsReplicas { get; init; }
+
+    /// <summary>Whether it has <see cref="PinsReplicas"/> after a change: unless it has several replicas that may move today.</summary>
+    public bool WouldPinReplicas() => PinsReplicas || PinningPaths is null || FileSpec.Replicas <= 1;
+
     /// <summary>
     /// Node ports that Gantry chose for published ports without a number, by <see cref="GetPortKey"/>.
     /// </summary>

@@ -26,6 +26,10 @@ public sealed record VolumeCopy(string Name, long Generation, VolumeCopyState St
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public KeptCopy? Kept { get; init; }
 
+    /// <summary>Its data came from a backup, an archive or a kept copy.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRestored { get; init; }
+
     /// <summary>The copy was restored from a backup, and no task has used it since.</summary>
     public bool IsUnusedRestore { get; init; }
 

@@ -24,4 +24,8 @@ public sealed record VolumeDiskUsage(string Name, long Bytes, int Containers)
     /// <summary>The folders with the files of a database server, such as <c>/pgdata/</c>; null if they were not looked for.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? DatabaseFolders { get; init; }
+
+    /// <summary>For a host path: it is a single file, with a SQLite database that keeps a write-ahead log.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasWriteAheadLog { get; init; }
 }

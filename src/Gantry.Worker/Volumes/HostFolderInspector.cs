@@ -80,7 +80,7 @@ internal sealed class HostFolderInspector(string root, TimeProvider time)
         return false;
     }
 
-    /// <summary>Leaves out the paths that are no folders, or cannot be examined within two seconds. A missing one is empty.</summary>
+    /// <summary>Leaves out files without a write-ahead log, and what cannot be examined within two seconds. A missing path is empty.</summary>
     public async Task<IReadOnlyList<VolumeDiskUsage>> InspectAsync(IReadOnlyList<string> paths, CancellationToken ct)
     {
         List<VolumeDiskUsage> found = [];
@@ -105,13 +105,17 @@ internal sealed class HostFolderInspector(string root, TimeProvider time)
         };
     }
 
-    /// <returns>Null for a file, and for a folder that cannot be read in time.</returns>
+    private static VolumeDiskUsage? DescribeFile(string name, string path) =>
+        UnixFileSystem.GetRealPath(path) is { } real && SqliteFile.HasWriteAheadLog(real)
+            ? new VolumeDiskUsage(name, Bytes: -1, Containers: 0) { HasWriteAheadLog = true }
+            : null;
+
     private async Task<VolumeDiskUsage?> TryDescribeAsync(string name, CancellationToken ct)
     {
         var path = Path.Join(root, name);
         try
         {
-            var folder = await Task.Run(() => File.Exists(path) ? null : Describe(name, path), ct)
+            var folder = await Task.Run(() => File.Exists(path) ? DescribeFile(name, path) : Describe(name, path), ct)
                 .WaitAsync(LookupTimeout, time, ct);
             var hasDeeperDatabase =
                 folder is { HasFiles: true, DatabaseFolders: [] } && await HasDatabaseAsync(path, ct);

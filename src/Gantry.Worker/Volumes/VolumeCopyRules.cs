@@ -14,6 +14,7 @@ internal static class VolumeCopyRules
                 ? CreateCurrent(assigned.Name, home) with
                 {
                     Lineage = IsCurrent(home, marker) ? marker!.Lineage : home.Lineage,
+                    IsRestored = marker?.IsRestored is true,
                 }
                 : marker;
 
@@ -29,11 +30,15 @@ internal static class VolumeCopyRules
     }
 
     /// <summary>Returns the marker of a copy that was just restored from a backup.</summary>
-    public static VolumeCopy GetRestoredMarker(VolumeSpec assigned, VolumeCopy? marker) =>
-        assigned.Home is { } home ? CreateCurrent(assigned.Name, home)
-        : assigned.StaleUpTo is not null
-            ? new VolumeCopy(assigned.Name, 0, VolumeCopyState.Stale) { IsUnusedRestore = true }
-        : new VolumeCopy(assigned.Name, marker?.Generation ?? 0, VolumeCopyState.Current);
+    public static VolumeCopy GetRestoredMarker(VolumeSpec assigned, VolumeCopy? marker)
+    {
+        var copy =
+            assigned.Home is { } home ? CreateCurrent(assigned.Name, home)
+            : assigned.StaleUpTo is not null
+                ? new VolumeCopy(assigned.Name, 0, VolumeCopyState.Stale) { IsUnusedRestore = true }
+            : new VolumeCopy(assigned.Name, marker?.Generation ?? 0, VolumeCopyState.Current);
+        return copy with { IsRestored = true };
+    }
 
     /// <summary>Returns the status to report for an existing copy; null if it is unknown.</summary>
     public static VolumeCopy? Describe(VolumeSpec assigned, VolumeCopy? marker)

@@ -12,6 +12,7 @@ namespace Gantry.SimulatedTests.Data;
 public sealed class HostFolderTests
 {
     private const string LeftBehind = "folder_left_behind shop_up TaskMoved";
+    private const string Unprotected = "folder_unprotected shop_up NotDeclared";
 
     private static readonly TimeSpan Failover = TimeSpan.FromSeconds(30);
 
@@ -202,11 +203,73 @@ public sealed class HostFolderTests
     }
 
     [Fact]
-    public async Task One_of_several_replicas_moves_with_an_alert_and_returns_with_a_restart()
+    public async Task Each_replica_waits_for_the_node_of_its_folder_also_after_the_stack_was_removed()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync("shop", Compose(replicas: 2));
+        await cluster.RunAsync("stack rm shop --yes");
+        await cluster.RunAsync("node cordon two");
+        await cluster.DeployAsync("shop", Compose(replicas: 2), "--detach");
+        await cluster.AdvanceAsync(Failover);
+        Assert.Equal(["three"], ListNodes(cluster));
+        await cluster.RunAsync("node uncordon two");
+        await cluster.AdvanceAsync(Failover);
+        await cluster.RunAsync("service restart shop_up");
+
+        cluster["two"].PowerOff();
+        await cluster.AdvanceAsync(Failover);
+        Assert.Equal(["three"], ListNodes(cluster));
+
+        await cluster["two"].StartAsync();
+        await cluster.AdvanceAsync(Failover);
+        Assert.Equal(["three", "two"], ListNodes(cluster));
+        Assert.Empty(await cluster.ListConditionsAsync());
+    }
+
+    [Fact]
+    public async Task A_replica_leaves_its_folder_only_by_the_constraint_that_a_refused_drain_names()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync("shop", Compose(replicas: 2));
+
+        var refused = await cluster.RunAsync("node drain two", ExitCode.Error);
+        await cluster.DeployAsync("shop", Compose(replicas: 2, constraint: "node.name!=two"));
+        await cluster.RunAsync("node drain two");
+
+        Assert.Matches("/srv/uploads on node two.*node.name!=two", refused.Error);
+        Assert.Equal(2, ListNodes(cluster).Count);
+    }
+
+    [Theory]
+    [InlineData("local_folders", 1)]
+    [InlineData("shared_folders", 2)]
+    public async Task Replicas_of_an_earlier_version_have_a_condition_until_their_file_decides(string key, int running)
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync("shop", Compose(replicas: 2));
+        await ChangeStoreAsync(cluster, UnpinReplicas);
+        var before = cluster.ListContainerIds();
+        await cluster.DeployAsync("shop", Compose(replicas: 2));
+        Assert.Equal([Unprotected], await cluster.ListConditionsAsync());
+
+        var decided = Compose(replicas: 2, shared: "/srv/uploads")
+            .Replace("shared_folders", key, StringComparison.Ordinal);
+        await cluster.DeployAsync("shop", decided);
+
+        Assert.Empty(await cluster.ListConditionsAsync());
+        Assert.Equal(before, cluster.ListContainerIds());
+        cluster["two"].PowerOff();
+        await cluster.AdvanceAsync(Failover);
+        Assert.Equal(running, ListNodes(cluster).Count);
+    }
+
+    [Fact]
+    public async Task A_replica_of_an_earlier_version_moves_with_an_alert_and_returns_with_a_restart()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3);
         await using var alerts = await AlertReceiver.StartAsync(cluster);
         await cluster.DeployAsync("shop", Compose(replicas: 2));
+        await ChangeStoreAsync(cluster, UnpinReplicas);
 
         cluster["two"].PowerOff();
         await cluster.AdvanceAsync(Failover);
@@ -214,12 +277,14 @@ public sealed class HostFolderTests
         await cluster.AdvanceAsync(Failover);
 
         Assert.Equal(["three", "three"], cluster.RunningContainers().Select(container => container.Node.Name));
-        var condition = Assert.Single(await cluster.ListAsync<Condition>("conditions"));
+        var condition = Assert.Single(await cluster.ListAsync<Condition>("conditions"), found =>
+            found.Type == ConditionType.FolderLeftBehind
+        );
         Assert.Contains("/srv/uploads on node two", condition.Message, StringComparison.Ordinal);
         Assert.Contains("folder_left_behind shop_up", alerts.Keys);
 
         await cluster.RunAsync("service restart shop_up");
-        Assert.Empty(await cluster.ListConditionsAsync());
+        Assert.Equal([Unprotected], await cluster.ListConditionsAsync());
     }
 
     [Fact]
@@ -262,6 +327,17 @@ public sealed class HostFolderTests
 
     private static TestNode GetNode(TestCluster cluster) => Assert.Single(cluster.RunningContainers("shop_up")).Node;
 
+    private static List<string> ListNodes(TestCluster cluster) =>
+        [
+            .. cluster
+                .RunningContainers("shop_up")
+                .Select(container => container.Node.Name)
+                .Order(StringComparer.Ordinal),
+        ];
+
+    private static void UnpinReplicas(Transaction tx) =>
+        tx.Put(tx.State.Services.Single() with { PinsReplicas = false });
+
     private static async Task<TestNode> LoseNodeAsync(TestCluster cluster)
     {
         var node = GetNode(cluster);
@@ -278,7 +354,14 @@ public sealed class HostFolderTests
     }
 
     /// <summary>Restarts Gantry on all nodes, with the records that a version without host folders has stored.</summary>
-    private static async Task ForgetFoldersAsync(TestCluster cluster)
+    private static Task ForgetFoldersAsync(TestCluster cluster) => ChangeStoreAsync(cluster, tx =>
+        {
+            tx.Put(tx.State.Services.Single() with { HostFolders = null, PinningPaths = null, PinsReplicas = false });
+            var task = tx.State.Tasks.Single();
+            tx.Put(task with { Observed = task.Observed with { LocalFolders = null } });
+        });
+
+    private static async Task ChangeStoreAsync(TestCluster cluster, Action<Transaction> change)
     {
         foreach (var node in cluster.Nodes)
             await node.StopAsync();
@@ -286,15 +369,8 @@ public sealed class HostFolderTests
         await using (
             var store = await StateStore.OpenAsync(backend, cluster["one"].Clock, NullLogger<StateStore>.Instance, Ct)
         )
-            await store.UpdateAsync(
-                tx =>
-                {
-                    tx.Put(tx.State.Services.Single() with { HostFolders = null, PinningPaths = null });
-                    var task = tx.State.Tasks.Single();
-                    tx.Put(task with { Observed = task.Observed with { LocalFolders = null } });
-                },
-                Ct
-            );
+            await store.UpdateAsync(change, Ct);
+
         foreach (var node in cluster.Nodes)
             await node.StartAsync();
         await cluster.AdvanceAsync(Failover);

@@ -27,7 +27,13 @@ public sealed partial class StorageChangeTests
     [InlineData($"data:{Database}", $"/srv/b:{Database}", "shop_data", "rows", Verdict.Refused)]
     [InlineData($"/srv/a:{Database}", $"bound:{Database}", "/srv/a", "rows", Verdict.Refused)]
     [InlineData("/srv/a:/state", "data:/state", "/srv/a", "PG_VERSION", Verdict.Refused)]
-    [InlineData("/srv/a:/uploads", "data:/uploads", "/srv/a", "photo", Verdict.Warned)]
+    [InlineData("/srv/a:/uploads", "data:/uploads", "/srv/a", "photo", Verdict.Refused)]
+    [InlineData("/srv/a:/uploads", "/srv/b:/uploads", "/srv/a", "photo", Verdict.Refused)]
+    [InlineData("data:/uploads", "/srv/b:/uploads", "shop_data", "photo", Verdict.Refused)]
+    [InlineData("data:/app/uploads", "other:/app", "shop_data", "photo", Verdict.Refused)]
+    [InlineData("/srv/a:/uploads", "/srv/b:/uploads", "/srv/a /srv/b", "photo", Verdict.Quiet)]
+    [InlineData("data:/uploads", "bound:/uploads", "shop_data /srv/b", "photo", Verdict.Quiet)]
+    [InlineData("data:/uploads", "bound:/uploads", "shop_data", "photo", Verdict.Refused)]
     [InlineData("/srv/a:/var/cache/app", "data:/var/cache/app", "/srv/a", "page", Verdict.Quiet)]
     [InlineData("/srv/a:/app/logs", "/srv/b:/app/logs", "/srv/a", "today", Verdict.Quiet)]
     [InlineData("/srv/a:/uploads", "data:/other", "/srv/a", "photo", Verdict.Quiet)]
@@ -37,7 +43,7 @@ public sealed partial class StorageChangeTests
     [InlineData($"/srv/b:{Database}", $"bound:{Database}", "/srv/b", "rows", Verdict.Quiet)]
     [InlineData($"bound:{Database}", $"/srv/b:{Database}", "/srv/b", "rows", Verdict.Quiet)]
     [InlineData($"bound:{Database}", $"renamed:{Database}", "/srv/b", "rows", Verdict.Quiet)]
-    public async Task Files_that_would_be_left_for_empty_storage_stop_a_database_and_warn_others(
+    public async Task Files_that_would_be_left_for_empty_storage_stop_the_deploy(
         string before,
         string after,
         string filled,
@@ -66,7 +72,7 @@ public sealed partial class StorageChangeTests
     [InlineData($"data:{Database}", $"/srv/a:{Database}", "shop_data", Verdict.Refused)]
     [InlineData($"data:{Database}", $"other:{Database}", "shop_data", Verdict.Refused)]
     [InlineData($"data:{Database}", "data:/var/lib/postgresql", "shop_data", Verdict.Refused)]
-    [InlineData("data:/uploads", "other:/uploads", "shop_data", Verdict.Warned)]
+    [InlineData("data:/uploads", "other:/uploads", "shop_data", Verdict.Refused)]
     [InlineData("data:/var/cache/app", "other:/var/cache/app", "shop_data", Verdict.Quiet)]
     [InlineData($"data:{Database}", $"data:{Database}", "shop_data", Verdict.Quiet)]
     [InlineData($"bound:{Database}", $"/srv/b:{Database}", "/srv/b", Verdict.Quiet)]
@@ -187,14 +193,16 @@ public sealed partial class StorageChangeTests
         await cluster.DeployAsync("shop", compose.Replace("sim:runs", "sim:v2", StringComparison.Ordinal), "--strict");
     }
 
-    [Fact]
-    public async Task A_database_does_not_leave_its_volume_for_memory_unasked()
+    [Theory]
+    [InlineData(Database)]
+    [InlineData("/uploads")]
+    public async Task Data_does_not_leave_its_volume_for_memory_unasked(string path)
     {
         await using var cluster = await TestCluster.StartAsync();
-        await cluster.DeployAsync("shop", Compose($"data:{Database}"));
+        await cluster.DeployAsync("shop", Compose($"data:{path}"));
         Write(cluster["one"], "shop_data", "rows");
+        var next = $"services: {{db: {{image: 'sim:runs', tmpfs: [{path}]}}}}";
 
-        var next = $"services: {{db: {{image: 'sim:runs', tmpfs: [{Database}]}}}}";
         var refused = await cluster.DeployAsync("shop", next, exitCode: ExitCode.Error);
 
         Assert.Contains(Warning, refused.Error, StringComparison.Ordinal);
@@ -318,17 +326,42 @@ public sealed partial class StorageChangeTests
         Assert.Contains("cp -a /srv/b/. /srv/c", refused.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_strict_deploy_refuses_what_would_be_a_warning()
+    [Theory]
+    [InlineData("", ExitCode.Ok)]
+    [InlineData("--strict", ExitCode.Error)]
+    public async Task A_return_to_older_uploads_is_a_warning_that_only_a_strict_deploy_refuses(
+        string options,
+        int exitCode
+    )
     {
         await using var cluster = await TestCluster.StartAsync();
-        await cluster.DeployAsync("shop", Compose("/srv/a:/uploads"));
+        const string First = "services: {db: {image: 'sim:runs', volumes: ['/srv/a:/uploads']}}";
         Write(cluster["one"], "/srv/a", "photo");
-        const string Next = "{services: {db: {image: 'sim:runs', volumes: ['data:/uploads']}}, volumes: {data: {}}}";
+        Write(cluster["one"], "/srv/b", "photo");
+        await cluster.DeployAsync("shop", First);
+        await cluster.DeployAsync("shop", First.Replace("/srv/a", "/srv/b", StringComparison.Ordinal));
+        File.SetLastWriteTimeUtc(cluster["one"].GetPath("/srv/a/photo"), DateTime.UnixEpoch);
 
-        var refused = await cluster.DeployAsync("shop", Next, "--strict", ExitCode.Error);
+        var result = await cluster.DeployAsync("shop", First, options, exitCode);
 
-        Assert.Contains(Warning, refused.Error, StringComparison.Ordinal);
+        Assert.Contains("lacks the writes since", result.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("data", "shop_data")]
+    [InlineData("/srv/a", "/srv/a")]
+    public async Task Uploads_whose_mount_is_removed_are_not_refused_for_an_empty_mount_below_it(
+        string source,
+        string place
+    )
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose($"{source}:/uploads', 'other:/uploads/new"));
+        Write(cluster["one"], place, "photo");
+
+        var result = await cluster.DeployAsync("shop", Compose("other:/uploads/new"));
+
+        Assert.Contains(place, result.Error, StringComparison.Ordinal);
     }
 
     [Theory]

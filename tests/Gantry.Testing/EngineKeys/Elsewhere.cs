@@ -37,6 +37,7 @@ internal sealed record Elsewhere(string Key, string Where, string Test)
         new("services.*.x-gantry.anti_affinity", Placed, "AffinityTests.cs"),
         new("services.*.x-gantry.prefer", Placed, "PreferenceTests.cs"),
         new("services.*.x-gantry.disk", Placed, "StandaloneRouteTests.cs"),
+        new("services.*.x-gantry.local_folders", Placed, "HostFolderTests.cs"),
         new("services.*.x-gantry.shared_folders", Placed, "HostFolderTests.cs"),
         new("services.*.x-gantry.strategy", Placed, "TaskPlacerTests.cs"),
         new("services.*.x-gantry.autoscale", "as the load changes", "AutoscaleTests.cs"),

@@ -704,6 +704,11 @@ internal static class ComposeKeyRows
         ),
         ("services.*.x-gantry.disk", "x-gantry: {disk: 1k}", "\"diskBytes\":1024"),
         (
+            "services.*.x-gantry.local_folders",
+            "<<: {volumes: ['/a:/b'], x-gantry: {local_folders: [/a]}}",
+            "\"localFolders\":[\"/a\"]"
+        ),
+        (
             "services.*.x-gantry.shared_folders",
             "<<: {volumes: ['/a:/b'], x-gantry: {shared_folders: [/a]}}",
             "\"sharedFolders\":[\"/a\"]"

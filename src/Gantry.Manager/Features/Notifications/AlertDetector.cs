@@ -46,6 +46,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.DrillFailed] = "The backup drill of {0} has failed or is overdue",
         [ConditionType.EtcdOutdated] = "The cluster's etcd is too old",
         [ConditionType.FolderLeftBehind] = "{0} has moved without its host folder",
+        [ConditionType.FolderUnprotected] = "The replicas of {0} can move without their host folders",
         [ConditionType.FrequentRestarts] = "{0} keeps failing",
         [ConditionType.RequestsFailing] = "Requests to {0} fail",
         [ConditionType.ImageOutdated] = "{0} does not run the newest image",
@@ -148,7 +149,12 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         {
             Stacks = ListStacks(condition),
         };
-        if (condition.Type is ConditionType.ReplicasNotSpread or ConditionType.TmpfsNotShared)
+        if (
+            condition.Type
+            is ConditionType.ReplicasNotSpread
+                or ConditionType.TmpfsNotShared
+                or ConditionType.FolderUnprotected
+        )
             return new(alert, PlacementGrace);
         if (FindService(condition) is { } service)
             return ToServiceAlert(

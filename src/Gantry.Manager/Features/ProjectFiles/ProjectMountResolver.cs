@@ -34,6 +34,7 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
                 .. FindAbandonedVolumes(resolved),
                 .. FindAbandonedFolders(resolved),
                 .. FindEmptyReplacements(resolved),
+                .. FindSqliteFiles(resolved),
             ];
         return new(resolved, resolution.Trees, resolution.Warnings, [.. resolution.Problems.Distinct()], dangers)
         {
@@ -324,11 +325,30 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
         {
             foreach (var mount in spec.Container.Mounts.Where(IsNewAndEmpty))
             {
-                if (StorageChangeFinder.FindLeftStorage(before, spec, mount) is { } danger)
+                if (StorageVerdicts.FindLeftStorage(before, spec, mount) is { } danger)
                     yield return danger;
             }
         }
     }
+
+    private IEnumerable<SuspectedDanger> FindSqliteFiles(StackSpec resolved)
+    {
+        foreach (var spec in resolved.Services)
+        {
+            foreach (var mount in spec.Container.Mounts.Where(IsNewSqliteFile))
+            {
+                if (SqliteFileFinder.LosesLog(spec.Container, mount))
+                    yield return SqliteFileFinder.Create($"{Stack.Name}_{spec.Name}", mount.ProjectPath!);
+            }
+        }
+    }
+
+    // A volume that exists was mounted before, perhaps by a stack that was removed since.
+    private bool IsNewSqliteFile(Mount mount) =>
+        mount.IsProjectVolume()
+        && resolution.FindSource(mount.ProjectPath!) is { HasWriteAheadLog: true }
+        && resolution.FindDeployed(mount.ProjectPath!) is not { ReadOnly: false }
+        && !resolution.Volumes.ContainsKey(ProjectVolumeName.Parse(mount.Source!)!);
 
     private bool IsNewAndEmpty(Mount mount)
     {

@@ -39,7 +39,12 @@ internal static class DeployWarnings
             new("other_writer", [.. SecondWriterFinder.DescribeOtherStacks(after)]),
             new(
                 "volume_switch",
-                [.. VolumeSwitchFinder.Find(before, after).Where(NeedsWarning).Select(change => change.Describe())]
+                [
+                    .. StorageVerdicts
+                        .FindWarnings(before, after)
+                        .Where(NeedsWarning)
+                        .Select(StorageMessages.DescribeSwitch),
+                ]
             ),
             new("foreign_data", [.. StorageSharing.FindLeftoverWarnings(state, spec)]),
             new("not_saved", [.. MountCoverage.FindWarnings(state, spec)]),
@@ -94,9 +99,8 @@ internal static class DeployWarnings
             .OfType<string>();
 
     // A deploy replaces the volume of a relative mount with project files only if it has no data, or on request.
-    private static bool NeedsWarning(VolumeSwitch change) =>
-        !change.StartsEmpty
-        && (change.Replacement?.Type != MountType.Project || ProjectVolumeName.Parse(change.Source) is null);
+    private static bool NeedsWarning(StoragePair pair) =>
+        pair.MountAtPath?.Type != MountType.Project || ProjectVolumeName.Parse(pair.Mount.Source!) is null;
 
     private static IEnumerable<string> FindIngressPortWarnings(Snapshot state, StackSpec stack)
     {

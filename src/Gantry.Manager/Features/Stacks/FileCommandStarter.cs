@@ -59,6 +59,7 @@ internal static class FileCommandStarter
 
         storeDependencies();
         SecretVersionSelector.Put(context, spec.Name, request.Secrets);
+        suspects.AddRange(NewSecretFinder.Find(before, after with { State = tx.State }));
         Grant(context, spec, request.Access);
         foreach (
             var network in spec.Networks.Where(network =>

@@ -170,10 +170,9 @@ internal sealed class RollBackStackOperation(
                 .. CopyRules.FindStartWarnings(state, spec.Name),
                 .. request.RunsJobs ? [] : DescribeSkippedJobs(state, earlier),
                 .. DescribeDowngrades(state, spec),
-                .. VolumeSwitchFinder
-                    .Find(DeclaredStack.Read(state, name), DeclaredStack.Read(context.Tx.State, name))
-                    .Where(change => !change.StartsEmpty)
-                    .Select(change => change.Describe()),
+                .. StorageVerdicts
+                    .FindWarnings(DeclaredStack.Read(state, name), DeclaredStack.Read(context.Tx.State, name))
+                    .Select(StorageMessages.DescribeSwitch),
             ],
         };
     }

@@ -24,8 +24,8 @@ internal static class SingleHostChecks
         return from spec in stack.Services
             let service = state.FindService(stack.Name, spec.Name)
             where service is not null && !HostFolderRules.ParseNamedNodes(service.Spec).Any(named => named.IsRequired)
-            let folder = HostFolderRules.FindPin(state, service)
-            where folder is not null && folder.Node != node.Id
+            let folder = HostFolderRules.ListPins(state, service).FirstOrDefault(pin => pin.Node != node.Id)
+            where folder is not null
             select $"x-gantry.node: {service.FullName} has its data in the folder {HostFolderMessages.FormatLocation(state, folder)}. Choose that node. Or copy the folder, and first move this service with the constraint node.name=={name}.";
     }
 

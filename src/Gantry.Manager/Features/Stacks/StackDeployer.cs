@@ -40,7 +40,10 @@ internal sealed class StackDeployer(StateStore store, DeployStackOperation deplo
     )
     {
         // An import takes over what already runs, and a new S3 store is meant to be empty.
-        var call = new RequestContext(caller) { AcceptedKinds = [Danger.SecondWriter, Danger.EmptyStart] };
+        var call = new RequestContext(caller)
+        {
+            AcceptedKinds = [Danger.SecondWriter, Danger.EmptyStart, Danger.SqliteFile],
+        };
         var report = await deploy.RunAsync(stack, request, StackEtagPrecondition.None, call, extension, ct);
         ChangeResponseMapper.ThrowIfRefused(report);
         if (report.DeploymentId is not { } id)

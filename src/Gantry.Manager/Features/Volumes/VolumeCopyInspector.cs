@@ -114,7 +114,11 @@ internal sealed class VolumeCopyInspector(StateStore store, NodeClient nodeClien
     {
         var places = suspects
             .SelectMany(suspect => suspect.Change?.Places ?? [])
-            .Union(suspects.Where(suspect => suspect.NeedsDatabaseIn is not null).Select(suspect => suspect.Subject))
+            .Union(
+                suspects
+                    .Where(suspect => suspect.NeedsDatabaseIn is not null || suspect.NeedsWriteAheadLog)
+                    .Select(suspect => suspect.Subject)
+            )
             .ToLookup(StorageChange.IsFolder);
         var inFolders = InspectFoldersAsync([.. places[true]], ct);
 

@@ -16,6 +16,8 @@ internal static class DangerFinder
         [
             .. SecondWriterFinder.FindDangers(before, after),
             .. FindEmptyStarts(before, after),
+            .. SqliteFileFinder.Find(before, after),
+            .. NewSecretFinder.Find(before, after),
         ];
         if (isUnattended)
             dangers.AddRange(FindAbandonedData(before, after));
@@ -24,24 +26,7 @@ internal static class DangerFinder
 
     /// <summary>Returns the dangers of the kind <c>empty-start</c>.</summary>
     public static IEnumerable<SuspectedDanger> FindEmptyStarts(DeclaredStack before, DeclaredStack after) =>
-        [
-            .. EmptyStartFinder.Find(before, after),
-            .. EmptyStartFinder.FindMovedDataFolders(before, after),
-            .. FindSwitchesToEmptyVolumes(before, after),
-            .. StorageChangeFinder.Find(before, after),
-        ];
-
-    private static IEnumerable<SuspectedDanger> FindSwitchesToEmptyVolumes(DeclaredStack before, DeclaredStack after)
-    {
-        foreach (var change in VolumeSwitchFinder.Find(before, after).Where(change => change.StartsEmpty))
-        {
-            foreach (var volume in change.Volumes)
-                yield return new SuspectedDanger(Danger.EmptyStart, volume, change.DescribeEmptyStart(volume))
-                {
-                    NeedsData = true,
-                };
-        }
-    }
+        [.. EmptyStartFinder.Find(before, after), .. StorageVerdicts.FindDangers(before, after)];
 
     private static IEnumerable<SuspectedDanger> FindAbandonedData(DeclaredStack before, DeclaredStack after)
     {
@@ -57,10 +42,13 @@ internal static class DangerFinder
 
     private static IEnumerable<SuspectedDanger> FindSwitchedVolumes(DeclaredStack before, DeclaredStack after)
     {
-        foreach (var change in VolumeSwitchFinder.Find(before, after))
+        foreach (var pair in StorageVerdicts.FindSwitches(before, after))
         {
-            foreach (var volume in change.Volumes)
-                yield return new SuspectedDanger(Danger.AbandonedData, volume, change.Describe()) { NeedsData = true };
+            foreach (var volume in pair.Volumes)
+                yield return new(Danger.AbandonedData, volume, StorageMessages.DescribeSwitch(pair))
+                {
+                    NeedsData = true,
+                };
         }
     }
 

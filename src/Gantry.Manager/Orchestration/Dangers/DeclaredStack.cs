@@ -71,6 +71,9 @@ internal sealed record DeclaredStack(
             .SelectMany(MountCoverage.GetVolumeMounts)
             .Any(mount => VolumeNameTemplate.Matches(mount.Source!, volume));
 
+    /// <summary>Returns a service with a slot that would mount this volume; null if there is none.</summary>
+    public Service? FindUser(string volume) => Services.FirstOrDefault(service => Uses(service, volume));
+
     /// <param name="name">A name or a name template.</param>
     public VolumeSpec GetVolumeSpec(string name) =>
         Volumes.FirstOrDefault(volume => !volume.External && VolumeNameTemplate.Matches(volume.Name, name))
@@ -108,4 +111,21 @@ internal sealed record DeclaredStack(
     /// <summary>Whether a task that mounts this volume would get a new, empty one.</summary>
     public bool WouldCreate(string volume) =>
         GetVolumeSpec(volume) is { IsLocal: true, External: false } && FindExisting(volume).Count == 0;
+
+    private static bool Uses(Service service, string volume)
+    {
+        var slots = Enumerable.Range(1, GetMaxReplicas(service));
+        var container = service.FileSpec.Container;
+        var template = service.GetVolumes(container).FirstOrDefault(name => VolumeNameTemplate.Matches(name, volume));
+        if (template is not null)
+            return service.FileSpec.Mode.IsGlobal
+                || slots.Any(slot => VolumeNameTemplate.Expand(template, slot, node: null) == volume);
+
+        // The volumes that an image declares are known only once a node has run it, but their names tell the slot.
+        return volume.StartsWith(service.FullName, StringComparison.Ordinal)
+            && slots.Any(slot => volume.StartsWith($"{service.FullName}.{slot}.", StringComparison.Ordinal))
+            && !container.Mounts.Any(mount =>
+                VolumeNameTemplate.Matches(AnonymousVolume.GetNameTemplate(service.FullName, mount.Target), volume)
+            );
+    }
 }

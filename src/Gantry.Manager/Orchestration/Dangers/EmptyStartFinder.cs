@@ -2,8 +2,6 @@ using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
-using Gantry.Model.ProjectFiles;
-using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Orchestration.Dangers;
@@ -18,9 +16,9 @@ internal static class EmptyStartFinder
         foreach (var volume in data.Volumes.Union(dumps.Select(group => group.Key)))
         {
             // A volume that was in use before is not new. If it has no data, a user has reset it.
-            if (before.Services.Any(service => Uses(service, volume)))
+            if (before.FindUser(volume) is not null)
                 continue;
-            var user = after.Services.FirstOrDefault(service => Uses(service, volume));
+            var user = after.FindUser(volume);
             if (user is null || !after.WouldCreate(volume))
                 continue;
 
@@ -48,91 +46,6 @@ internal static class EmptyStartFinder
     /// <summary>Says how to use the standby and kept copies of a volume, in one sentence for each kind.</summary>
     public static IEnumerable<string> DescribeCopies(Snapshot state, string volume) =>
         FindOnNodes(state, volume).Select(copy => copy.Advice);
-
-    /// <summary>Finds the services that would look for their database in another folder of the same volume.</summary>
-    public static IEnumerable<SuspectedDanger> FindMovedDataFolders(DeclaredStack before, DeclaredStack after)
-    {
-        foreach (var service in after.Services)
-        {
-            var old = before.FindLatest(service.Name);
-            if (old is null)
-                continue;
-            foreach (var mount in MountCoverage.GetStorageMounts(service))
-            {
-                if (FindMovedDataFolder(old, service, mount) is { } danger)
-                    yield return danger;
-            }
-        }
-    }
-
-    private static SuspectedDanger? FindMovedDataFolder(Service old, Service service, Mount mount)
-    {
-        var hasPostgresFolder = HasPostgresFolder(service, mount);
-        var previous = MountCoverage
-            .GetStorageMounts(old)
-            .Where(other => other.Source == mount.Source && (other.Target == mount.Target || hasPostgresFolder))
-            .MaxBy(other => other.Target == mount.Target);
-        if (previous is null)
-            return null;
-        if (!hasPostgresFolder && previous.Subpath == mount.Subpath)
-            return null;
-        var oldFolder = GetDataFolder(old, previous);
-        var folder = GetDataFolder(service, mount);
-        if (folder == oldFolder)
-            return null;
-
-        return new SuspectedDanger(
-            Danger.EmptyStart,
-            mount.Source!,
-            $"{service.FullName} would create an empty database in the folder /{folder} of {(mount.Type == MountType.Bind ? "" : "volume ")}{mount.Source}, beside the one that it has. Keep PGDATA and the mount as they were, or stop the service and move its files first."
-        )
-        {
-            NeedsDatabaseIn = $"/{previous.Subpath?.Trim('/')}",
-            IsNewFolder = path => path == folder || MayBeImageFolder(service, mount, oldFolder, path),
-        };
-    }
-
-    // Without PGDATA in the file, the image chooses a folder below the mount.
-    private static bool MayBeImageFolder(Service service, Mount mount, string oldFolder, string path)
-    {
-        if (service.Spec.Container.Environment.ContainsKey("PGDATA"))
-            return false;
-        if (!ProjectFile.Contains(mount.Subpath?.Trim('/') ?? "", path))
-            return false;
-        return oldFolder is "" ? path is not "" : !ProjectFile.Contains(oldFolder, path);
-    }
-
-    /// <returns>The folder of the volume in which the service looks for its data, such as <c>18/docker</c>.</returns>
-    private static string GetDataFolder(Service service, Mount mount)
-    {
-        var folder = mount.Subpath?.TrimEnd('/') ?? "";
-        if (HasPostgresFolder(service, mount))
-            folder += GetPostgresFolder(service)[mount.Target.TrimEnd('/').Length..];
-        return folder.Trim('/');
-    }
-
-    private static bool HasPostgresFolder(Service service, Mount mount) =>
-        UnixPath.Contains(mount.Target, GetPostgresFolder(service));
-
-    private static string GetPostgresFolder(Service service) =>
-        service.Spec.Container.Environment.GetValueOrDefault("PGDATA", "/var/lib/postgresql/data").TrimEnd('/');
-
-    private static bool Uses(Service service, string volume)
-    {
-        var slots = Enumerable.Range(1, DeclaredStack.GetMaxReplicas(service));
-        var container = service.FileSpec.Container;
-        var template = service.GetVolumes(container).FirstOrDefault(name => VolumeNameTemplate.Matches(name, volume));
-        if (template is not null)
-            return service.FileSpec.Mode.IsGlobal
-                || slots.Any(slot => VolumeNameTemplate.Expand(template, slot, node: null) == volume);
-
-        // The volumes that an image declares are known only once a node has run it, but their names tell the slot.
-        return volume.StartsWith(service.FullName, StringComparison.Ordinal)
-            && slots.Any(slot => volume.StartsWith($"{service.FullName}.{slot}.", StringComparison.Ordinal))
-            && !container.Mounts.Any(mount =>
-                VolumeNameTemplate.Matches(AnonymousVolume.GetNameTemplate(service.FullName, mount.Target), volume)
-            );
-    }
 
     /// <summary>Returns the newest standby copy and the newest kept copy of a volume.</summary>
     private static IEnumerable<Recovery> FindOnNodes(Snapshot state, string volume)

@@ -11,6 +11,9 @@ internal sealed record StorageChange(string From, string? To, IReadOnlyList<stri
     /// <summary>The compose file shows that the data is a database.</summary>
     public bool IsKnownDatabase { get; init; }
 
+    /// <summary>See <see cref="StoragePair.IsGivenUp"/>. Then only the loss of a database is a danger.</summary>
+    public bool IsGivenUp { get; init; }
+
     /// <summary>The names of the nodes on which the service may run afterwards; null if it stays on its <see cref="Nodes"/>.</summary>
     public IReadOnlyList<string>? NextNodes { get; init; }
 
@@ -32,14 +35,22 @@ internal sealed record StorageChange(string From, string? To, IReadOnlyList<stri
     {
         if (FindAnswers(contents, From, Nodes).Find(answer => answer.HasFiles is true) is not { } old)
             return false;
-        if (To is null)
-            return true;
-        var answers = FindAnswers(contents, To, IsFolder(To) ? NextNodes ?? Nodes : null);
-        return answers.Count > 0 && answers.TrueForAll(answer => Lacks(answer, old));
+        return To is null
+            || (FindNext(contents) is [_, ..] answers && answers.TrueForAll(answer => Lacks(answer, old)));
     }
 
-    public bool IsDatabase(IReadOnlyList<VolumeDiskUsage> contents) =>
-        IsKnownDatabase || FindAnswers(contents, From, Nodes).Exists(answer => answer.DatabaseFolders?.Count > 0);
+    /// <summary>Whether the service would start empty, or without its database. Other files that it leaves cause a warning.</summary>
+    public bool IsDanger(IReadOnlyList<VolumeDiskUsage> contents)
+    {
+        if (!LeavesFiles(contents))
+            return false;
+        var isDatabase =
+            IsKnownDatabase || FindAnswers(contents, From, Nodes).Exists(answer => answer.DatabaseFolders?.Count > 0);
+        return isDatabase || (!IsGivenUp && FindNext(contents).TrueForAll(answer => answer.HasFiles is false));
+    }
+
+    private List<VolumeDiskUsage> FindNext(IReadOnlyList<VolumeDiskUsage> contents) =>
+        To is null ? [] : FindAnswers(contents, To, IsFolder(To) ? NextNodes ?? Nodes : null);
 
     private bool Lacks(VolumeDiskUsage next, VolumeDiskUsage old)
     {

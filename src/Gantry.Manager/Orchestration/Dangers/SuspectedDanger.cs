@@ -17,10 +17,13 @@ internal sealed record SuspectedDanger(string Kind, string Subject, string Messa
     /// <summary>It is no danger if a node finds a database in a folder that this accepts, such as <c>18/docker</c>.</summary>
     public Predicate<string>? IsNewFolder { get; init; }
 
-    /// <summary>It is a danger only if the nodes confirm this change, and the data is a database. Other data gets a warning.</summary>
+    /// <summary>It is a danger only if the nodes confirm that this change is one.</summary>
     public StorageChange? Change { get; init; }
 
-    public bool NeedsInspection => NeedsData || NeedsDatabaseIn is not null || Change is not null;
+    /// <summary>It is a danger only if a node finds a SQLite database with a write-ahead log at this host path.</summary>
+    public bool NeedsWriteAheadLog { get; init; }
+
+    public bool NeedsInspection => NeedsData || NeedsDatabaseIn is not null || Change is not null || NeedsWriteAheadLog;
 
     /// <summary>Identifies the copies that the danger is about; null if it is about the current data.</summary>
     public string? CopyId { get; init; }
@@ -29,9 +32,12 @@ internal sealed record SuspectedDanger(string Kind, string Subject, string Messa
     public bool IsConfirmed(Snapshot state, IReadOnlyList<VolumeDiskUsage> contents)
     {
         if (Change is { } change)
-            return change.LeavesFiles(contents) && change.IsDatabase(contents);
+            return change.IsDanger(contents);
 
         var answers = contents.Where(copy => VolumeNameTemplate.Matches(Subject, copy.Name)).ToList();
+        if (NeedsWriteAheadLog)
+            return answers.Exists(file => file.HasWriteAheadLog);
+
         var databases = answers.SelectMany(copy => copy.DatabaseFolders ?? []).ToList();
         if (NeedsDatabaseIn is { } folder)
             return databases.Exists(path => path.StartsWith(folder, StringComparison.Ordinal))

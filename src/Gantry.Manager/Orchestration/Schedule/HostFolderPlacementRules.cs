@@ -9,7 +9,8 @@ namespace Gantry.Manager.Orchestration.Schedule;
 internal static class HostFolderPlacementRules
 {
     /// <summary>Adds the rules of host folders to a request that has those of volumes.</summary>
-    public static PlacementRequest Apply(PlacementRequest request, Snapshot state, Service service)
+    /// <param name="firstSlot">The only one of the request, if <see cref="HostFolderRules.HasPinPerSlot"/>.</param>
+    public static PlacementRequest Apply(PlacementRequest request, Snapshot state, Service service, int firstSlot)
     {
         request = PreferEarlierStorage(request, state, service);
         if (!HostPaths.GetMounted(service.Spec).Any() && !HostFolderRules.HasFolders(state, service))
@@ -18,7 +19,7 @@ internal static class HostFolderPlacementRules
         // Only a user gives a volume another home, and a failover must not wait for the lost node.
         if (request.IsTiedToData || service.FileSpec.Container.SidecarOf is not null)
             return request;
-        if (HostFolderRules.FindPin(state, service) is { } pin)
+        if (HostFolderRules.FindPin(state, service, service.OneOffSlot ?? firstSlot) is { } pin)
             return Restrict(request, state, pin);
 
         var owner = HostFolderRules.GetOwner(state, service);
@@ -81,7 +82,9 @@ internal static class HostFolderPlacementRules
         var paths = HostPaths.GetUnshared(service.Spec).ToList();
         var retained = paths.Count == 0 ? [] : state.Nodes.SelectMany(node => node.RetainedFolders ?? []);
         return retained
-            .FirstOrDefault(entry => entry.Service == service.Name && paths.Contains(entry.Folder.Path))
+            .FirstOrDefault(entry =>
+                entry.Service == service.Name && entry.Folder.Slot == 1 && paths.Contains(entry.Folder.Path)
+            )
             ?.Folder.Node;
     }
 

@@ -273,7 +273,10 @@ internal sealed class PendingTaskScheduler
 
             // If a task finds no node and its message is unchanged, nothing is written, so the transaction may have
             // room for more.
-            var isOneByOne = isInGroup || VolumePlacementRules.HasPerSlotRules(service, revision.Container);
+            var isOneByOne =
+                isInGroup
+                || VolumePlacementRules.HasPerSlotRules(service, revision.Container)
+                || HostFolderRules.HasPinPerSlot(_state, service);
             for (var placed = 0; placed < alike.Count && !_tx.IsFull; )
             {
                 var fitting = alike.GetRange(placed, isOneByOne ? 1 : Math.Min(_tx.Room, alike.Count - placed));

@@ -33,7 +33,7 @@ internal static class VolumePlacementRules
     {
         request = ApplyVolumes(request, state, service, container, slot);
         request = RestoredVolumePlacementRules.Apply(request, state, service);
-        return HostFolderPlacementRules.Apply(request, state, service);
+        return HostFolderPlacementRules.Apply(request, state, service, slot);
     }
 
     private static PlacementRequest ApplyVolumes(

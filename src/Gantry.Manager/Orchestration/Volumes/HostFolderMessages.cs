@@ -19,12 +19,14 @@ internal static class HostFolderMessages
             : $"{folder.ExpandPath()} on the removed node {folder.NodeName}";
 
     public static string DescribePin(Snapshot state, Service service, HostFolder pin) =>
-        $"{service.FullName} writes to {FormatLocation(state, pin)}, and runs only there. {HowToRelease}";
+        HostFolderRules.IsSingle(HostFolderRules.GetOwner(state, service))
+            ? $"{service.FullName} writes to {FormatLocation(state, pin)}, and runs only there. {HowToRelease}"
+            : $"{service.FullName}.{pin.Slot} writes to {FormatLocation(state, pin)}, and runs only there. Each replica stays with its own folder. To move this one without its files, add the constraint node.name!={state.Find(pin.Node)?.Name ?? pin.NodeName}. {HowToShare}";
 
     /// <returns>Null if no host folder holds the service.</returns>
     public static string? Describe(Snapshot state, Service service)
     {
-        if (HostFolderRules.FindPin(state, service) is { } pin)
+        if (HostFolderRules.ListPins(state, service).FirstOrDefault() is { } pin)
             return DescribePin(state, service, pin);
         return HostFolderRules.GetMounted(state, service).FirstOrDefault() is { } folder
             ? DescribeMovable(service.FullName, folder.Path)
@@ -48,13 +50,28 @@ internal static class HostFolderMessages
     private static FolderMessage? DescribeFolder(Snapshot state, string stack, ServiceSpec spec, string path)
     {
         var name = $"{stack}_{spec.Name}";
-        if (state.FindService(stack, spec.Name) is { } before && HostPaths.GetUnshared(before.Spec).Contains(path))
-            return DescribeKnownFolder(state, before with { FileSpec = spec, Overrides = ServiceOverrides.None }, path);
+        var before = state.FindService(stack, spec.Name);
+        var pinsReplicas = before?.WouldPinReplicas() ?? true;
+        if (before is not null && HostPaths.GetUnshared(before.Spec).Contains(path))
+            return DescribeKnownFolder(
+                state,
+                before with
+                {
+                    FileSpec = spec,
+                    Overrides = ServiceOverrides.None,
+                    PinsReplicas = pinsReplicas,
+                },
+                path
+            );
         if (NamesOneNode(spec))
             return null;
-        if (spec.Replicas > 1)
+        if (spec.Replicas > 1 && !pinsReplicas && spec.Placement.LocalFolders?.Contains(path) is not true)
             return new(DescribeMovable(name, path));
-
+        if (spec.Replicas > 1)
+            return new(
+                $"{name} writes to {path} of its nodes. If that is a folder on a local disk, each replica sees only the files of its node, and stays there, also while it is down. {HowToShare}",
+                HoldsService: true
+            );
         return new(
             $"{name} writes to {path} of its node. If that is a folder on a local disk, the service stays on that node, also while it is down. {HowToRelease}",
             HoldsService: true
@@ -71,7 +88,7 @@ internal static class HostFolderMessages
         if (homes.Count == 0 || NamesOneNode(next.Spec))
             return null;
 
-        return HostFolderRules.FindPin(state, next) is { } pin
+        return HostFolderRules.ListPins(state, next).FirstOrDefault() is { } pin
             ? new(DescribePin(state, next, pin with { Path = path }), HoldsService: true)
             : new(DescribeMovable(next.FullName, path));
     }
@@ -81,7 +98,7 @@ internal static class HostFolderMessages
 
     private static string DescribeMovable(string service, string path) =>
         $"{service} writes to {path} of its node. If that node is lost or drained, its task moves without the data of a local folder. "
-        + $"To prevent that, use a volume or the constraint node.name==NODE. {HowToShare}";
+        + $"To prevent that, list the folder in x-gantry.local_folders. {HowToShare}";
 
     private sealed record FolderMessage(string Text, bool HoldsService = false);
 }

@@ -11,7 +11,9 @@ internal static partial class HostFolderRules
 {
     /// <summary>Whether a host folder keeps the task on its node, so that it is never replaced on another one.</summary>
     public static bool KeepsOnNode(Snapshot state, ServiceTask task) =>
-        state.Find(task.ServiceId) is { } service && FindPin(state, service) is { } pin && pin.Node == task.NodeId;
+        state.Find(task.ServiceId) is { } service
+        && FindPin(state, service, task.Slot) is { } pin
+        && pin.Node == task.NodeId;
 
     /// <returns>The task's folders on its node's own disks; null if it has none, or can move away from them.</returns>
     public static List<string>? FindOwned(Snapshot state, Service service, ServiceTask task) =>
@@ -20,24 +22,51 @@ internal static partial class HostFolderRules
             ? [.. GetMounted(state, service).Where(folder => folder.Node == task.NodeId).Select(folder => folder.Path)]
             : null;
 
-    /// <returns>The folder whose node is the only one on which the service may run; null if there is none.</returns>
-    public static HostFolder? FindPin(Snapshot state, Service service) =>
-        GetHomes(state, GetOwner(state, service), slot: 1).LastOrDefault(home => home.IsPin).Folder;
+    /// <returns>The folder whose node is the only one on which the slot may run; null if there is none.</returns>
+    public static HostFolder? FindPin(Snapshot state, Service service, int slot)
+    {
+        var owner = GetOwner(state, service);
+        var own = IsSingle(owner) ? 1 : slot;
+        return GetHomes(state, owner).LastOrDefault(home => home.IsPin && home.Folder.Slot == own).Folder;
+    }
+
+    /// <summary>Returns the result of <see cref="FindPin"/> for each slot that has a folder of its own.</summary>
+    public static IEnumerable<HostFolder> ListPins(Snapshot state, Service service)
+    {
+        var owner = GetOwner(state, service);
+        var slots = IsSingle(owner) ? 1 : owner.Spec.Replicas;
+        return GetHomes(state, owner)
+            .Where(home => home.IsPin && home.Folder.Slot <= slots)
+            .GroupBy(home => home.Folder.Slot, (_, homes) => homes.Last().Folder);
+    }
+
+    /// <summary>Returns the current folders of the service that its tasks would leave if their node were lost.</summary>
+    public static IEnumerable<HostFolder> ListMovable(Snapshot state, Service service) =>
+        ParseNamedNodes(service.Spec).Any(named => named.IsRequired)
+            ? []
+            : GetHomes(state, service).Where(home => !home.IsPin).Select(home => home.Folder);
+
+    /// <summary>Whether the slots of a service wait for folders of their own.</summary>
+    public static bool HasPinPerSlot(Snapshot state, Service service) =>
+        !IsSingle(service) && GetHomes(state, service).Any(home => home.IsPin);
+
+    /// <summary>Whether all tasks share the folders of the first slot. That includes those which a scale adds.</summary>
+    public static bool IsSingle(Service service) => service.FileSpec.Replicas <= 1 || service.Spec.Replicas <= 1;
 
     /// <returns>The current folder of a slot or of its sidecars; null if none is known.</returns>
     public static HostFolder? FindHome(Snapshot state, Service service, int slot) =>
-        GetHomes(state, service, slot).LastOrDefault().Folder;
+        GetHomes(state, service).LastOrDefault(home => home.Folder.Slot == slot).Folder;
 
     /// <summary>Whether the service or one of its sidecars is known to have a folder on a node.</summary>
     public static bool HasFolders(Snapshot state, Service service) =>
         GetMembers(state, service).Any(member => GetMounted(state, member).Any());
 
-    /// <summary>Returns the services that cannot run without this node, each with its folder there.</summary>
+    /// <summary>Returns the services with a slot that cannot run without this node, each with its folder there.</summary>
     public static IEnumerable<(Service Service, HostFolder Folder)> FindPinned(Snapshot state, NodeId node) =>
         from service in state.Services
         where service is { HostFolders: not null, WantedReplicas: > 0 }
-        let pin = FindPin(state, service)
-        where pin?.Node == node
+        from pin in ListPins(state, service)
+        where pin.Node == node
         select (service, pin);
 
     /// <summary>Returns the folders that an earlier service of this name has left, and that this one has not taken over yet.</summary>
@@ -94,15 +123,15 @@ internal static partial class HostFolderRules
                 && (member.Id == owner.Id || member.FileSpec.Container.SidecarOf == owner.Name)
             );
 
-    private static IEnumerable<(HostFolder Folder, bool IsPin)> GetHomes(Snapshot state, Service owner, int slot) =>
+    private static IEnumerable<(HostFolder Folder, bool IsPin)> GetHomes(Snapshot state, Service owner) =>
         from member in GetMembers(state, owner)
         from folder in GetMounted(state, member)
-        where folder.Slot == slot && folder.LeftAt is null
-        select (
-            folder,
-            (owner.FileSpec.Replicas <= 1 || owner.Spec.Replicas <= 1)
-                && member.PinningPaths?.Contains(folder.Path) == true
-        );
+        where folder.LeftAt is null
+        select (folder, IsPinning(owner, member, folder.Path));
+
+    private static bool IsPinning(Service owner, Service member, string path) =>
+        member.FileSpec.Placement.LocalFolders?.Contains(path) is true
+        || (member.PinningPaths?.Contains(path) is true && (member.PinsReplicas || IsSingle(owner)));
 
     [GeneratedRegex(
         @"^node\.(?:id|name|hostname)\s*(?<operator>==|!=)\s*(?<node>.+)$",

@@ -1,5 +1,6 @@
 using Gantry.Manager.Orchestration.Planning.Rebalancing;
 using Gantry.Manager.Orchestration.Schedule;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Conditions;
 using Gantry.Model.Services;
@@ -15,7 +16,37 @@ internal static class PlacementConditions
             .OrderBy(condition => condition.Subject, StringComparer.Ordinal);
 
     public static IEnumerable<Condition> Derive(Snapshot state, Service service, DateTimeOffset now) =>
-        new[] { FindSingleNode(state, service, now), FindUnsharedTmpfs(state, service) }.OfType<Condition>();
+        new[]
+        {
+            FindSingleNode(state, service, now),
+            FindUnsharedTmpfs(state, service),
+            FindMovableReplicas(state, service),
+        }.OfType<Condition>();
+
+    private static Condition? FindMovableReplicas(Snapshot state, Service service)
+    {
+        if (service.WantedReplicas <= 1 || !state.Nodes.Skip(1).Any())
+            return null;
+        var paths = string.Join(
+            ", ",
+            HostFolderRules.ListMovable(state, service).Select(folder => folder.Path).Distinct()
+        );
+        if (paths.Length == 0)
+            return null;
+
+        var message = $"If a node is lost or drained, its replicas move without their data in {paths}.";
+        return ServiceConditions.Create(
+            service,
+            ConditionType.FolderUnprotected,
+            ConditionReason.NotDeclared,
+            message,
+            since: null
+        ) with
+        {
+            Fix =
+                $"To keep each replica with its folder, list it in x-gantry.local_folders. {HostFolderMessages.HowToShare} Then run: gantry up",
+        };
+    }
 
     // The service would lose all replicas with one node, although a rebalance could spread them.
     private static Condition? FindSingleNode(Snapshot state, Service service, DateTimeOffset now)

@@ -239,7 +239,7 @@ internal static class ServiceConditions
         );
         var node = state.Find(first.Node)?.Name ?? first.NodeName;
         var back =
-            service.Spec.Replicas > 1
+            service.Spec.Replicas > 1 && !HostFolderRules.HasPinPerSlot(state, service)
                 ? " A replica that runs beside another one returns with a restart."
                 : $" To return to it, use node.name=={node} instead.";
         return Create(

@@ -9,7 +9,7 @@ namespace Gantry.UnitTests.Manager.Orchestration.Dangers;
 /// The service <c>db</c> gets another mount at <c>/d</c>. The result is <c>none</c>, <c>switch</c>, or <c>empty</c> for a
 /// switch after which it starts empty.
 /// </summary>
-public sealed class VolumeSwitchFinderTests
+public sealed class StorageVerdictsTests
 {
     private const string ProjectVolume = "shop_project-files.data";
 
@@ -59,12 +59,9 @@ public sealed class VolumeSwitchFinderTests
     }
 
     private static string Find(DeclaredStack before, DeclaredStack after) =>
-        VolumeSwitchFinder.Find(before, after).SingleOrDefault() switch
-        {
-            null => "none",
-            { StartsEmpty: true } => "empty",
-            _ => "switch",
-        };
+        StorageVerdicts.FindWarnings(before, after).Any() ? "switch"
+        : StorageVerdicts.FindDangers(before, after).Any(danger => danger.NeedsData) ? "empty"
+        : "none";
 
     private static DeclaredStack ChangeMount(DeclaredStack stack, Func<Mount, Mount> change)
     {

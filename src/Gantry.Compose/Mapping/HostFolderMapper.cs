@@ -4,14 +4,14 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary>Maps <c>x-gantry.shared_folders</c>: the host folders that do not keep a service on its node.</summary>
-internal static class SharedFolderMapper
+/// <summary>Maps <c>x-gantry.shared_folders</c> and <c>local_folders</c>, which say whether a host folder keeps a service on its node.</summary>
+internal static class HostFolderMapper
 {
     /// <returns>Null if the service lists none.</returns>
-    public static IReadOnlyList<string>? Resolve(ServiceDeclaration service, List<Mount> mounts)
+    public static IReadOnlyList<string>? Resolve(List<YamlValue> items, List<Mount> mounts)
     {
         var paths = new SortedSet<string>(StringComparer.Ordinal);
-        foreach (var item in service.SharedFolders)
+        foreach (var item in items)
         {
             if (item.ReadNonEmptyString() is not { } text)
                 continue;
