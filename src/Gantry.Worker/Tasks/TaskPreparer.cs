@@ -114,11 +114,7 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
         var signal = task.Container.StopSignal ?? (image.Config?.StopSignal is { Length: > 0 } own ? own : "SIGTERM");
         var mounted = task with { Container = task.Container with { StopSignal = signal } };
         var paths = GetAnonymousPaths(task, image).ToList();
-        var left = await new LeftVolumeCheck(context.Engine, context.Volumes, context.Self.Id).RunAsync(
-            task,
-            paths,
-            ct
-        );
+        await new LeftVolumeCheck(context.Engine, context.Volumes, context.Self.Id).RunAsync(task, paths, ct);
         foreach (var path in paths)
             mounted = await MountAnonymousAsync(mounted, path, onWaiting, ct);
         var builtFiles = await BuiltFilesCheck.BeginAsync(context.Engine, mounted.Container, ct);
@@ -128,10 +124,7 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
             ct
         );
         var hidden = builtFiles.Complete(prepared.ImageContent);
-        return prepared with
-        {
-            Warnings = [.. prepared.Warnings, .. left, .. hidden, .. DescribeImageVolumes(task, image)],
-        };
+        return prepared with { Warnings = [.. prepared.Warnings, .. hidden, .. DescribeImageVolumes(task, image)] };
     }
 
     private static IEnumerable<string> GetAnonymousPaths(AssignedTask task, ImageDetails image) =>

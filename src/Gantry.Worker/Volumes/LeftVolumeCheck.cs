@@ -15,32 +15,27 @@ namespace Gantry.Worker.Volumes;
 internal sealed class LeftVolumeCheck(IEngine engine, NodeVolumeProvisioner volumes, NodeId node)
 {
     /// <param name="paths">Where the task gets volumes without a name.</param>
-    /// <returns>A warning for each volume with other files that it leaves for a new one.</returns>
-    /// <exception cref="EngineException">It would get a new one, and leave one with a database.</exception>
-    public async Task<List<string>> RunAsync(AssignedTask task, IReadOnlyList<string> paths, CancellationToken ct)
+    /// <exception cref="EngineException">It would get a new one, and leave one with data.</exception>
+    public async Task RunAsync(AssignedTask task, IReadOnlyList<string> paths, CancellationToken ct)
     {
         if (paths.Count == 0 || task.AcceptedDangers?.Contains(Danger.EmptyStart) is true)
-            return [];
+            return;
 
         var filter = EngineObjectFilter.FromLabel($"{AnonymousVolume.ServiceLabel}={task.Service}");
         var own = (await engine.Volumes.ListAsync(filter, ct))
             .Where(volume => volumes.IsOurs(volume) && volume.Name == GetName(task, GetPath(volume)))
             .ToList();
         if (paths.Except(own.Select(GetPath)).FirstOrDefault() is not { } added)
-            return [];
+            return;
 
-        List<string> warnings = [];
         foreach (var left in own.Where(volume => IsLeft(task, paths, volume)))
         {
-            if (await WasInUseAsync(left, added, ct) && Judge(task, left, added) is { } warning)
-                warnings.Add(warning);
+            if (await WasInUseAsync(left, added, ct))
+                ThrowIfHasData(task, left, added);
         }
-
-        return warnings;
     }
 
-    /// <returns>A warning; null if the volume has nothing that matters.</returns>
-    private static string? Judge(AssignedTask task, VolumeDetails left, string added)
+    private static void ThrowIfHasData(AssignedTask task, VolumeDetails left, string added)
     {
         var service = $"{task.Stack}_{task.Service}";
         var path = GetPath(left);
@@ -49,20 +44,17 @@ internal sealed class LeftVolumeCheck(IEngine engine, NodeVolumeProvisioner volu
             task.AcceptedDangers?.Contains(name) is true
             || VolumeFolder.Find(left) is not { HasPlainData: true } folder
         )
-            return null;
+            return;
 
-        var advice =
-            $"To keep the data, mount a volume with `name: \"{AnonymousVolume.GetNameTemplate(service, path)}\"` where the new image looks for it";
-        if (DatabaseFolderFinder.Find(folder.DataPath).Count > 0)
-            throw EngineException.CreateRefused(
-                null,
-                new EngineCallDescription("create an empty volume at", added),
-                $"the database is in volume {left.Name}, which the previous image had at {path}. To start empty, add --accept {name} to the deploy. {advice}"
-            );
-
-        if (HostPaths.IsDisposable(path) || !VolumeInspector.HasFiles(folder.DataPath))
-            return null;
-        return $"The new image starts without the files of volume {left.Name}, which the previous one had at {path}. {advice}.";
+        var isDatabase = DatabaseFolderFinder.Find(folder.DataPath).Count > 0;
+        if (!isDatabase && (HostPaths.IsDisposable(path) || !VolumeInspector.HasFiles(folder.DataPath)))
+            return;
+        throw EngineException.CreateRefused(
+            null,
+            new EngineCallDescription("create an empty volume at", added),
+            $"the {(isDatabase ? "database" : "data")} is in volume {left.Name}, which the previous image had at {path}. To start empty, add --accept {name} to the deploy. "
+                + $"To keep the data, mount a volume with `name: \"{AnonymousVolume.GetNameTemplate(service, path)}\"` where the new image looks for it"
+        );
     }
 
     private static string GetPath(VolumeDetails volume) =>

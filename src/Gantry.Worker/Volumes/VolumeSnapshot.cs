@@ -4,7 +4,6 @@ using Gantry.Host.Restic;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Worker.Docker;
-using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.Volumes;

@@ -1,5 +1,4 @@
 using Gantry.Host.Processes;
-using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Volumes;
 

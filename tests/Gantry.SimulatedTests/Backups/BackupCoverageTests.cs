@@ -12,6 +12,7 @@ public sealed class BackupCoverageTests
     public async Task A_dump_saves_no_files_and_the_default_policy_saves_them_once_after_a_stop()
     {
         await using var shop = await Shop.StartAsync("{backup: {schedule: '@yearly', dump: dump}}", nodes: 1);
+        await shop.RunAsync("backup configure --volumes off");
         shop.Exec = _ => new(0, "rows");
         await shop.BackUpAsync();
         Assert.All(await shop.Cluster.ListAsync<VolumeItem>("volume ls"), volume => Assert.Null(volume.BackedUpAt));
@@ -92,6 +93,7 @@ public sealed class BackupCoverageTests
     public async Task A_deploy_names_what_a_policy_leaves_out(string mounts, string policy, int exitCode, string text)
     {
         await using var cluster = await TestCluster.StartAsync();
+        await cluster.RunAsync("backup configure --volumes off");
 
         var deploy = await cluster.DeployAsync(
             "s",

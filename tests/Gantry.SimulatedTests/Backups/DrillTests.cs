@@ -14,6 +14,7 @@ public sealed class DrillTests
             "{backup: {schedule: '@yearly', dump: dump, volumes: [data], verify: {command: check, schedule: '@daily'}}}",
             keys: "privileged: true, pid: host, cap_add: [SYS_ADMIN], ports: ['5432:5432'],"
         );
+        await shop.RunAsync("backup configure --volumes off");
         var cluster = shop.Cluster;
         await using var alerts = await AlertReceiver.StartAsync(cluster);
         var (drills, checkResult) = (new List<(TestContainer Container, string Data)>(), 0);

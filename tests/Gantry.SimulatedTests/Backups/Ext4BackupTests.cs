@@ -29,6 +29,7 @@ public sealed class Ext4BackupTests : IAsyncLifetime
             nodes: 1,
             volumesFolder: Disk
         );
+        await shop.RunAsync("backup configure --volumes off");
         await File.WriteAllBytesAsync(
             shop.Home.GetVolumePath("shop_data", "ballast"),
             new byte[MostOfTheDisk],

@@ -67,6 +67,7 @@ public sealed class VolumeBackupTests
         await using var shop = await Shop.StartAsync(
             "{backup: {schedule: '@yearly', keep: 1, dump: dump, volumes: [data]}}"
         );
+        await shop.RunAsync("backup configure --volumes off");
         shop.Exec = _ => new(0, "all rows");
         await shop.BackUpAsync();
         var good = await shop.BackUpAsync();
@@ -99,6 +100,7 @@ public sealed class VolumeBackupTests
     public async Task A_backup_that_is_cut_off_is_not_listed_and_neither_its_snapshots_nor_its_lock_need_a_person()
     {
         await using var shop = await Shop.StartAsync("{backup: {schedule: '@yearly', dump: dump, volumes: [data]}}");
+        await shop.RunAsync("backup configure --volumes off");
         shop.Exec = _ => new(0, "rows");
         var good = await shop.BackUpAsync();
         var restic = await shop.OpenRepositoryAsync();
@@ -215,6 +217,7 @@ public sealed class VolumeBackupTests
             "{backup: {schedule: '@yearly', keep: 1, volumes: [data]}}",
             nodes: 1
         );
+        await shop.RunAsync("backup configure --volumes off");
         var (first, restic) = (await shop.BackUpAsync(), await shop.OpenRepositoryAsync());
         foreach (var id in (string[])[first, "copied"])
             await restic.RunAsync(

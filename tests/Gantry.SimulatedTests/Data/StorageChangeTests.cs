@@ -365,12 +365,9 @@ public sealed partial class StorageChangeTests
     }
 
     [Theory]
-    [InlineData("PG_VERSION", true)]
-    [InlineData("notes", false)]
-    public async Task An_image_with_its_volume_at_another_path_does_not_replace_a_database_unasked(
-        string file,
-        bool isRefused
-    )
+    [InlineData("PG_VERSION")]
+    [InlineData("notes")]
+    public async Task An_image_with_its_volume_at_another_path_does_not_leave_data_unasked(string file)
     {
         await using var cluster = await TestCluster.StartAsync();
         cluster["one"].Engine.AddRemoteImage("pg:17", new() { Content = "17", Volumes = [Database] });
@@ -382,11 +379,10 @@ public sealed partial class StorageChangeTests
         var result = await cluster.DeployAsync(
             "shop",
             "services: {db: {image: 'pg:18'}}",
-            exitCode: isRefused ? ExitCode.DeploymentFailed : ExitCode.Ok
+            exitCode: ExitCode.DeploymentFailed
         );
 
-        Assert.Equal(isRefused, Assert.Single(cluster.RunningContainers()).Id == old.Id);
-        Assert.Equal(!isRefused, result.Error.Contains("starts without the files", StringComparison.Ordinal));
+        Assert.Equal(old.Id, Assert.Single(cluster.RunningContainers()).Id);
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
         await cluster.RunAsync($"deploy shop --yes {AcceptRegex().Match(result.Error).Value}");
         Assert.NotEqual(old.Id, Assert.Single(cluster.RunningContainers()).Id);

@@ -2,6 +2,7 @@ using Gantry.Cli.Output;
 using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
+using Gantry.Model.Backups;
 using Gantry.SimulatedTests.Simulation;
 using Gantry.SimulatedTests.Sources;
 
@@ -44,7 +45,7 @@ public sealed class StackEditTests
 
         cluster.Client.Input = "y\n";
         await cluster.RunAsync("up");
-        Assert.Equal("off", await ReadScheduleAsync(cluster));
+        Assert.Equal(BackupSettings.Nightly, await ReadScheduleAsync(cluster));
         cluster.Client.IsTerminal = false;
         await cluster.RunAsync("up");
     }
@@ -103,7 +104,7 @@ public sealed class StackEditTests
         Assert.Contains("+++ b/compose.yaml", preview.Diff, StringComparison.Ordinal);
         Assert.Contains("+        schedule: '@hourly'", preview.Diff, StringComparison.Ordinal);
         Assert.Contains("Commit the change", refusal.Message, StringComparison.Ordinal);
-        Assert.Equal("off", await ReadScheduleAsync(shop.Cluster));
+        Assert.Equal(BackupSettings.Nightly, await ReadScheduleAsync(shop.Cluster));
     }
 
     [Fact]

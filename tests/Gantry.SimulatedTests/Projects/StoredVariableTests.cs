@@ -196,6 +196,14 @@ public sealed class StoredVariableTests
             (await cluster.RunAsync("logs shop_web")).Out,
             StringComparison.Ordinal
         );
+
+        // A match would confirm a guess.
+        Assert.Empty((await cluster.TryRunAsync("logs shop_web --grep 'token s'")).Out);
+        Assert.Contains(
+            "--token [gantry:hidden]",
+            (await cluster.RunAsync("logs shop_web --grep login --tail 1")).Out,
+            StringComparison.Ordinal
+        );
     }
 
     /// <param name="dotenv">The next content of a file that has had A and B.</param>

@@ -1,7 +1,7 @@
-using Gantry.Testing.Docker;
 using Gantry.Cli.Output;
 using Gantry.SystemTests.Labs;
 using Gantry.SystemTests.Testing;
+using Gantry.Testing.Docker;
 
 namespace Gantry.SystemTests.Data;
 

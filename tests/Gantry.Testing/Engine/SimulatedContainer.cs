@@ -205,7 +205,7 @@ internal sealed class SimulatedContainer(
                 },
             HostConfig = HostConfig,
             NetworkSettings = GetAddresses(),
-            Mounts = [.. ListVolumeMounts(), .. ListBindMounts()],
+            Mounts = [.. ListVolumeMounts()],
         };
 
     public ContainerSummary GetSummary() =>

@@ -102,7 +102,8 @@ public sealed class ReferenceDocumentTests
             text.Append($"\n## {command.GetFullName()}\n\n| Flag | Variable | Description |\n|---|---|---|\n");
             foreach (
                 var option in command.Options.Where(option =>
-                    option.Name is not ("--config" or "--restore" or "--recovery-key-file" or "--as-copy")
+                    !option.Hidden
+                    && option.Name is not ("--config" or "--restore" or "--recovery-key-file" or "--as-copy")
                 )
             )
                 text.Append(

@@ -17,6 +17,7 @@ using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Backups;
 using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
@@ -80,15 +81,17 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     public static async Task<ScenarioCluster> StartAsync(CancellationToken ct, CommitSizeLimits? limits = null)
     {
         var time = new ManualTime();
-        return new ScenarioCluster(
-            await StateStore.OpenAsync(
-                new MemoryBackend(limits),
-                IdGenerator.CreateSeeded(0),
-                time,
-                NullLogger<StateStore>.Instance,
-                ct
-            )
+        var store = await StateStore.OpenAsync(
+            new MemoryBackend(limits),
+            IdGenerator.CreateSeeded(0),
+            time,
+            NullLogger<StateStore>.Instance,
+            ct
         );
+
+        // No loop makes backups here, so a database's upgrade would wait for ever.
+        await store.UpdateAsync(tx => tx.Put(new BackupSettings { VolumeSchedule = BackupSettings.Off }), ct);
+        return new ScenarioCluster(store);
     }
 
     /// <param name="body">Indented lines below the command.</param>

@@ -184,23 +184,8 @@ internal static class ClusterInitCommand
         await SaveRecoveryKeyAsync(context, founder, ct);
 
         var recovery = source is null ? null : new RecoveryMonitor(context);
-        var lost = new Queue<string>(recovery is null ? [] : await recovery.FindLostNodesAsync(ct));
-
-        List<NodeItem> workers = [];
-        foreach (var (_, installer) in machines.Skip(1))
-        {
-            PrintHeading(context, installer);
-            var nodes = (await context.Api.CallAsync(NodeApi.List, ct)).Items;
-            var joiner = new RemoteNodeInstaller(context, installer)
-            {
-                Replaces = installer.Facts.IsNew && lost.Count > 0 ? lost.Dequeue() : null,
-            };
-            if (!nodes.Any(known => known.Id == installer.Facts.Node))
-                joiner.Validate(nodes);
-            if (await joiner.RunAsync(ct) is { IsManager: false } node && installer.Request.IsManager)
-                workers.Add(node);
-        }
-
+        var lost = recovery is null ? [] : await recovery.FindLostNodesAsync(ct);
+        var workers = await JoinAsync(context, machines.Skip(1), new Queue<string>(lost), ct);
         if (recovery is not null)
             await recovery.ConfirmAsync(ct);
         if (workers.Count > 0)
@@ -215,7 +200,7 @@ internal static class ClusterInitCommand
         );
         if (recovery is not null)
         {
-            //MERGE await CredentialCommands.WarnAboutRestoredAsync(context, ct);
+            await CredentialCommands.WarnAboutRestoredAsync(context, ct);
             await recovery.WaitForStacksAsync(ct);
         }
         else if (founder.Facts.IsNew)
@@ -224,6 +209,33 @@ internal static class ClusterInitCommand
         }
 
         return await PrintReadyAsync(context, machines[0], name, ct);
+    }
+
+    /// <param name="lost">The nodes whose places new machines take.</param>
+    /// <returns>The nodes that have yet to become managers.</returns>
+    private static async Task<List<NodeItem>> JoinAsync(
+        CommandContext context,
+        IEnumerable<Machine> machines,
+        Queue<string> lost,
+        CancellationToken ct
+    )
+    {
+        List<NodeItem> workers = [];
+        foreach (var (_, installer) in machines)
+        {
+            PrintHeading(context, installer);
+            var nodes = (await context.Api.CallAsync(NodeApi.List, ct)).Items;
+            var joiner = new RemoteNodeInstaller(context, installer)
+            {
+                Replaces = installer.Facts.IsNew && lost.Count > 0 ? lost.Dequeue() : null,
+            };
+            if (!nodes.Any(known => known.Id == installer.Facts.Node))
+                joiner.Validate(nodes);
+            if (await joiner.RunAsync(ct) is { IsManager: false } node && installer.Request.IsManager)
+                workers.Add(node);
+        }
+
+        return workers;
     }
 
     private static async Task SaveRecoveryKeyAsync(

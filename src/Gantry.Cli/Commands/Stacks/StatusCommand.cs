@@ -7,7 +7,6 @@ using Gantry.Cli.Output;
 using Gantry.Cli.Output.Progress;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
-using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
 
 namespace Gantry.Cli.Commands.Stacks;

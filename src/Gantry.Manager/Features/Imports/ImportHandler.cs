@@ -5,6 +5,7 @@ using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Importing;
 using Gantry.Model.NodeOperations;
@@ -163,5 +164,14 @@ internal sealed class ImportHandler(
                 throw new NodeOperationException($"Stack {stack.Name} did not start in Gantry: {problem}");
             await attempt.LogAsync($"Deploying {stack.Name} again: {problem}", ct);
         }
+
+        await attempt.UpdateAsync(change => LetReplicasMove(change.Tx, stack.Name), ct);
+    }
+
+    // They could move before the import, and their owner may rely on that. A condition asks for a choice.
+    private static void LetReplicasMove(Transaction tx, string stack)
+    {
+        foreach (var service in tx.State.GetServices(stack).Where(service => service.FileSpec.Replicas > 1).ToList())
+            tx.Put(service with { PinsReplicas = false });
     }
 }

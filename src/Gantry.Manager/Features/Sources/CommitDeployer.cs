@@ -32,6 +32,7 @@ internal sealed class CommitDeployer(
         Danger.AbandonedData,
         Danger.LostVariables,
         Danger.NoBackup,
+        Danger.SqliteFile,
     ];
 
     /// <summary>

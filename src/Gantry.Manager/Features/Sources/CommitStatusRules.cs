@@ -19,7 +19,7 @@ internal static class CommitStatusRules
             .Where(older => older != commit)
             .Select(older => new CommitStatus(older, GetOwnOutcome(state, source.Stack, older)))
             .FirstOrDefault(status => status.Outcome != CommitOutcome.Pending)
-            ?? reporting.PreviewStatuses?.FirstOrDefault();
+            ?? (reporting.PreviewStatuses is [var first, ..] ? first : null);
     }
 
     /// <summary>Whether the removed preview of a status was created again at that commit, and so posts its own.</summary>

@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
+using Gantry.Manager.Changes;
+using Gantry.Manager.Features.Masking;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -16,7 +18,12 @@ namespace Gantry.Manager.Features.Tasks;
 /// <summary>
 /// Streams logs over HTTP, one JSON document per line, until the client disconnects or the last task ends.
 /// </summary>
-internal sealed class TaskLogResponseWriter(StateStore store, NodeClient nodeClient, TimeProvider time)
+internal sealed class TaskLogResponseWriter(
+    StateStore store,
+    NodeClient nodeClient,
+    StackValueCache values,
+    TimeProvider time
+)
 {
     private const int MaxLines = 1_000_000;
     private const int MaxPatternLength = 1_000;
@@ -183,17 +190,24 @@ internal sealed class TaskLogResponseWriter(StateStore store, NodeClient nodeCli
             Search = search,
         };
         await ThrowIfGoneAsync(selector, nodes, ct);
-        var logs = new TaskLogMerger(store, new TaskLogReader(store, nodeClient), time, getTasks)
-        {
-            Kept = (selector, nodes),
-        };
+        var hidden =
+            http.Caller.GetAccessLevel(selector.Stack) < AccessLevel.Write
+                ? values.Get(store.Current, selector.Stack)
+                : null;
+        var logs =
+            search is not null && hidden is not null
+                ? new MaskedLogSearch(CreateReader, hidden.MaskMessage, search, time).ReadAsync(options, ct)
+                : CreateReader().ReadAsync(options, ct);
         http.Response.ContentType = "application/x-ndjson";
         http.Response.Headers["X-Accel-Buffering"] = "no";
         // A client must not time out while the nodes search.
         if (options.Follow || search is not null)
             await http.Response.Body.FlushAsync(ct);
-        await using var lines = logs.ReadAsync(options, ct).GetAsyncEnumerator(ct);
+        await using var lines = logs.GetAsyncEnumerator(ct);
         await WriteAsync(lines, http.Response.BodyWriter, ct);
+
+        TaskLogMerger CreateReader() =>
+            new(store, new TaskLogReader(store, nodeClient), time, getTasks) { Kept = (selector, nodes) };
     }
 
     /// <summary>Writes the available lines in batches: containers can log thousands of lines a second.</summary>

@@ -4,7 +4,6 @@ using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Nodes;
 using Gantry.Wire;
-using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes.Files;
 

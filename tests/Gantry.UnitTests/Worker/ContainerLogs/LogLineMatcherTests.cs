@@ -1,6 +1,5 @@
 using Gantry.Model.Api;
 using Gantry.Model.Tasks;
-using Gantry.Worker.ContainerLogs;
 
 namespace Gantry.UnitTests.Worker.ContainerLogs;
 

@@ -87,7 +87,7 @@ internal static class DrillSpecBuilder
                     Delivery = null,
                     ReadOnly = true,
                 };
-            else if (mount.Type == MountType.Volume || (mount.Type == MountType.Bind && restored is not null))
+            else if (mount.Type == MountType.Volume || restored is not null)
                 yield return new Mount(MountType.Volume, restored, mount.Target, mount.ReadOnly && restored is not null)
                 {
                     Subpath = restored is null ? null : mount.Subpath,

@@ -1,5 +1,6 @@
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 
@@ -24,8 +25,16 @@ internal static class HostFolderRestoreRules
             : null;
     }
 
-    /// <summary>Makes the service follow its folder, if that was restored on another node.</summary>
-    public static void Complete(Transaction tx, VolumeBackup backup, string path, Node node)
+    /// <summary>Makes the service follow its folders, if they were restored on another node.</summary>
+    public static void Complete(Transaction tx, RestoreInput input, Node node)
+    {
+        if (tx.State.FindBackup(input.Backup) is not { } backup)
+            return;
+        foreach (var path in input.Volumes.Where(HostPaths.IsPath))
+            Follow(tx, backup, path, node);
+    }
+
+    private static void Follow(Transaction tx, VolumeBackup backup, string path, Node node)
     {
         if (
             FindService(tx.State, backup) is not { } service

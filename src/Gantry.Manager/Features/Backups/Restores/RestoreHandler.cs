@@ -77,11 +77,7 @@ internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspec
                         throw new NodeOperationException(problem) { IsTransient = true };
                 }
 
-                foreach (var folder in input.Volumes.Except(names))
-                {
-                    if (state.FindBackup(input.Backup) is { } saved)
-                        HostFolderRestoreRules.Complete(change.Tx, saved, folder, state.Find(node)!);
-                }
+                HostFolderRestoreRules.Complete(change.Tx, input, state.Find(node)!);
 
                 var restored = input.Path is { } path ? $"/{path} in {names[0]}" : string.Join(", ", input.Volumes);
                 change.RecordEvent(

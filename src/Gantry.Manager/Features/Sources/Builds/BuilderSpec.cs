@@ -1,7 +1,6 @@
 using Gantry.Manager.State;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
-using Gantry.Model.Settings;
 using Gantry.Model.Sources;
 
 namespace Gantry.Manager.Features.Sources.Builds;

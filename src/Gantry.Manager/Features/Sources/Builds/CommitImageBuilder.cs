@@ -5,7 +5,6 @@ using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
-using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 

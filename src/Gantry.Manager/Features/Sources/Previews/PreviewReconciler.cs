@@ -21,29 +21,7 @@ internal static class PreviewReconciler
             .Commits.Keys.Where(branches.MayHavePreview)
             .Where(branch => parent.SeenBranches?.GetValueOrDefault(branch) != branches.Commits[branch])
             .ToList();
-        foreach (var stack in tx.State.GetPreviews(parent.Stack).ToList().TakeWhile(_ => !tx.IsFull))
-        {
-            var (branch, source) = (stack.Preview!.Branch, tx.State.FindByName<GitSource>(stack.Name));
-            if (source is null)
-                Remove(context, stack, "it was deployed by hand during its removal");
-            else if (!branches.MayHavePreview(branch))
-                Remove(context, stack, "its branch was deleted, or no longer matches");
-            else if (pushed.Remove(branch))
-                Update(
-                    context,
-                    parent,
-                    stack,
-                    source with
-                    {
-                        PushedAt = context.Now,
-                        PollRequests = source.PollRequests + 1,
-                    }
-                );
-            else if (context.Now - source.PushedAt >= PreviewSettings.MaxIdleTime)
-                Remove(context, stack, $"its branch has had no push for {PreviewSettings.MaxIdleTime.Days} days");
-            else
-                Update(context, parent, stack, source);
-        }
+        UpdateExisting(context, parent, branches, pushed);
 
         List<string> problems = [];
         foreach (var branch in pushed.ToList().TakeWhile(_ => !tx.IsFull))
@@ -108,6 +86,39 @@ internal static class PreviewReconciler
             IsOwnerRemoved = parent.IsOwnerRemoved,
             Reporting = InheritReporting(source.Reporting, parent.Reporting),
         };
+
+    /// <param name="pushed">Loses the branches that have a preview.</param>
+    private static void UpdateExisting(
+        ChangeContext context,
+        GitSource parent,
+        PreviewBranches branches,
+        List<string> pushed
+    )
+    {
+        foreach (var stack in context.Tx.State.GetPreviews(parent.Stack).ToList().TakeWhile(_ => !context.Tx.IsFull))
+        {
+            var (branch, source) = (stack.Preview!.Branch, context.Tx.State.FindByName<GitSource>(stack.Name));
+            if (source is null)
+                Remove(context, stack, "it was deployed by hand during its removal");
+            else if (!branches.MayHavePreview(branch))
+                Remove(context, stack, "its branch was deleted, or no longer matches");
+            else if (pushed.Remove(branch))
+                Update(
+                    context,
+                    parent,
+                    stack,
+                    source with
+                    {
+                        PushedAt = context.Now,
+                        PollRequests = source.PollRequests + 1,
+                    }
+                );
+            else if (context.Now - source.PushedAt >= PreviewSettings.MaxIdleTime)
+                Remove(context, stack, $"its branch has had no push for {PreviewSettings.MaxIdleTime.Days} days");
+            else
+                Update(context, parent, stack, source);
+        }
+    }
 
     // A preview posts to the same server as its parent, and keeps its own record of what it has posted.
     private static CommitStatusReporting? InheritReporting(CommitStatusReporting? own, CommitStatusReporting? parent)

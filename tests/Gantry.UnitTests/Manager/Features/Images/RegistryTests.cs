@@ -1,4 +1,3 @@
-using Gantry.Model.Nodes;
 using System.IO.Pipelines;
 using System.Net;
 using System.Security.Cryptography;
@@ -13,6 +12,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Images;
 using Gantry.Model.Managers;
+using Gantry.Model.Nodes;
 using Gantry.Model.Registries;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;

@@ -13,6 +13,8 @@ public sealed class BackupConditionsTests
 
     private readonly SampleState _sample = new();
 
+    public BackupConditionsTests() => _sample.Put(new BackupSettings { IsNightlyByDefault = true });
+
     [Theory]
     [InlineData("cluster", "backup_failed cluster Failed")]
     [InlineData("shop_db", "backup_failed shop_db Failed")]
