@@ -24,6 +24,8 @@ public sealed class RemoteScriptTests
                 RemoteScript.OpenFirewall,
                 RemoteScript.PutSettings,
                 RemoteScript.StartServer,
+                RemoteScript.RestoreServer,
+                RemoteScript.CreateToken,
             ];
             foreach (var script in scripts)
                 await File.WriteAllTextAsync(

@@ -64,12 +64,12 @@ internal sealed class DataRecoveryLoop(
 
     private static void Wait(Transaction tx, string name, string? problem, string? fix)
     {
+        if (tx.State.FindStack(name) is not { PendingRestore: { } pending } stack)
+            return;
+
         // Once a user has started the stack, it is for that user to stop and start it.
-        if (
-            tx.State.FindStack(name) is { PendingRestore: { } pending } stack
-            && new PendingRestore(pending.StartsStack && stack.IsStopped, problem, fix) is var next
-            && next != pending
-        )
+        var next = new PendingRestore(pending.StartsStack && stack.IsStopped, problem, fix);
+        if (next != pending)
             tx.Put(stack with { PendingRestore = next });
     }
 
