@@ -16,6 +16,9 @@ namespace Gantry.Worker.Volumes;
 /// </remarks>
 internal sealed partial class VolumeFolder
 {
+    /// <summary>Ends the name of the folder with the download for a host folder. It is fixed, so that the next attempt removes what a crash has left.</summary>
+    public const string StagingName = ".gantry-restore";
+
     private const string MarkerName = "gantry.json";
 
     /// <summary>Where a worker that runs in a container finds the node's files.</summary>

@@ -3,7 +3,6 @@ using Gantry.Model.Volumes;
 using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
-using Gantry.Worker.Volumes.Backups;
 using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.Volumes;
@@ -37,7 +36,7 @@ internal static class VolumeInspector
         Directory.Exists(folder)
         && Directory
             .EnumerateFileSystemEntries(folder)
-            .Any(entry => Path.GetFileName(entry) is not ("lost+found" or HostFolderInstaller.StagingName));
+            .Any(entry => Path.GetFileName(entry) is not ("lost+found" or VolumeFolder.StagingName));
 
     /// <summary>Returns when a file near the top of a folder was last modified; null if there is none. It reads a bounded number of entries.</summary>
     public static DateTimeOffset? FindLastChange(string folder)

@@ -24,6 +24,7 @@ public sealed class DatabaseFolderTests
     public async Task A_database_stops_first_in_a_release_a_restart_and_a_rollback(string image, string settings)
     {
         await using var cluster = await StartClusterAsync(image);
+        Directory.CreateDirectory(cluster["one"].GetPath("/srv/db"));
         await cluster.DeployAsync("shop", Compose($"{image}:1", $"{settings}, {StartFirst}"));
         var getMostAtOnce = CountContainers(cluster);
 

@@ -35,6 +35,9 @@ internal sealed class JsonMasker(StateStore store, StackValueCache cache, Caller
         Write(writer, document.RootElement, MaskRule.KnownValues, stack: null);
     }
 
+    /// <inheritdoc cref="Transport.ResponseMask.Find"/>
+    public Func<string, string>? FindMessageMask(string stack) => CanExec(stack) ? null : GetValues(stack).MaskMessage;
+
     private void Write(Utf8JsonWriter writer, JsonElement value, MaskRule rule, string? stack)
     {
         if (value.ValueKind == JsonValueKind.Object && rule == MaskRule.KnownValues)

@@ -26,7 +26,9 @@ internal sealed class MaskingMiddleware(StateStore store, StackValueCache values
     private async Task MaskAsync(HttpContext http, RequestDelegate next, Caller caller)
     {
         var original = http.Features.GetRequiredFeature<IHttpResponseBodyFeature>();
-        await using var body = new MaskingStream(http.Response, original.Stream, new JsonMasker(store, values, caller));
+        var masker = new JsonMasker(store, values, caller);
+        http.Features.Set(new ResponseMask(masker.FindMessageMask));
+        await using var body = new MaskingStream(http.Response, original.Stream, masker);
         var masked = new StreamResponseBodyFeature(body, original);
         http.Features.Set<IHttpResponseBodyFeature>(masked);
         try

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
 using Gantry.Manager.Changes;
-using Gantry.Manager.Features.Masking;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -18,12 +17,7 @@ namespace Gantry.Manager.Features.Tasks;
 /// <summary>
 /// Streams logs over HTTP, one JSON document per line, until the client disconnects or the last task ends.
 /// </summary>
-internal sealed class TaskLogResponseWriter(
-    StateStore store,
-    NodeClient nodeClient,
-    StackValueCache values,
-    TimeProvider time
-)
+internal sealed class TaskLogResponseWriter(StateStore store, NodeClient nodeClient, TimeProvider time)
 {
     private const int MaxLines = 1_000_000;
     private const int MaxPatternLength = 1_000;
@@ -190,13 +184,10 @@ internal sealed class TaskLogResponseWriter(
             Search = search,
         };
         await ThrowIfGoneAsync(selector, nodes, ct);
-        var hidden =
-            http.Caller.GetAccessLevel(selector.Stack) < AccessLevel.Write
-                ? values.Get(store.Current, selector.Stack)
-                : null;
+        var mask = http.Features.Get<ResponseMask>()?.Find(selector.Stack);
         var logs =
-            search is not null && hidden is not null
-                ? new MaskedLogSearch(CreateReader, hidden.MaskMessage, search, time).ReadAsync(options, ct)
+            search is not null && mask is not null
+                ? new MaskedLogSearch(CreateReader, mask, search, time).ReadAsync(options, ct)
                 : CreateReader().ReadAsync(options, ct);
         http.Response.ContentType = "application/x-ndjson";
         http.Response.Headers["X-Accel-Buffering"] = "no";

@@ -24,6 +24,8 @@ internal sealed class BackupFolderFinder(TaskRunnerContext context, string workF
     private VolumeFolder ForHostFolder(string name, string path)
     {
         var folder = VolumeFolder.ForHostFolder(name, context.HostFolders.GetPath(path), workFolder);
+        if (!Directory.Exists(folder.DataPath))
+            throw new IOException($"Host folder {path} does not exist.");
         Directory.CreateDirectory(
             folder.ParentPath,
             UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute

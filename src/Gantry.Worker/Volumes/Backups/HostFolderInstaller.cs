@@ -10,13 +10,10 @@ namespace Gantry.Worker.Volumes.Backups;
 /// <param name="name">The path on the node.</param>
 internal sealed class HostFolderInstaller(string name, TaskRunnerContext context, TimeProvider time) : IDisposable
 {
-    /// <summary>Ends the name of the folder with a download. It is fixed, so that the next attempt removes what a crash has left.</summary>
-    public const string StagingName = ".gantry-restore";
-
     private string _target = "";
     private string? _staging;
 
-    private bool IsFilledInPlace => _staging == Path.Combine(_target, StagingName);
+    private bool IsFilledInPlace => _staging == Path.Combine(_target, VolumeFolder.StagingName);
 
     /// <returns>The folder for the download.</returns>
     /// <exception cref="InvalidDataException">A container uses the host folder.</exception>
@@ -28,7 +25,7 @@ internal sealed class HostFolderInstaller(string name, TaskRunnerContext context
 
         // An empty folder may be the mount point of a new disk, which cannot be renamed.
         var isEmpty = Directory.Exists(_target) && !VolumeInspector.HasFiles(_target);
-        _staging = isEmpty ? Path.Combine(_target, StagingName) : _target + StagingName;
+        _staging = isEmpty ? Path.Combine(_target, VolumeFolder.StagingName) : _target + VolumeFolder.StagingName;
         ScratchFolder.Delete(_staging);
         Directory.CreateDirectory(Path.GetDirectoryName(_staging)!);
         return Directory
