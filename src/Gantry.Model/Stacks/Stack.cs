@@ -103,6 +103,12 @@ public sealed record Stack(
     /// <summary>Together with <see cref="IsRemoved"/>: its volumes are removed too.</summary>
     public bool RemovesVolumes { get; init; }
 
+    /// <returns>Why no change may start it now, because a database would begin empty; null if it may.</returns>
+    public string? FindRestoreObstacle() =>
+        IsStopped && PendingRestore is { } pending
+            ? $"Stack '{Name}' waits for its data. {pending.Problem ?? "It is being restored."} {pending.Fix ?? "See the progress: gantry operation ls"}"
+            : null;
+
     /// <summary>Whether a service of this stack should have no tasks.</summary>
     public bool Stops(string service) => IsStopped || StoppedServices?.Contains(service) is true;
 }

@@ -1,4 +1,5 @@
 using Gantry.Backup.Archive;
+using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.SimulatedTests.Simulation;
 using Gantry.Testing;
@@ -94,6 +95,11 @@ public sealed class DataRecoveryTests
         var status = await cluster.GetAsync<StatusReport>("status blog");
         Assert.Contains(status.Conditions, condition =>
             condition.Fix == "To start without that data: gantry volume reset blog_posts"
+        );
+        Assert.Contains(
+            "waits for its data",
+            (await cluster.RunAsync("deploy blog --yes", ExitCode.Error)).Error,
+            StringComparison.Ordinal
         );
         await cluster.RunAsync("volume reset blog_posts --yes");
         await cluster.AdvanceUntilAsync(() => cluster.RunningContainers("blog_web").Count == 1);

@@ -26,6 +26,16 @@ public sealed class DefaultBackupTests
         Assert.Equal(["first", "first"], Shop.Read(shop.Home));
     }
 
+    [Fact]
+    public async Task A_new_stack_is_saved_after_an_hour()
+    {
+        await using var shop = await Shop.StartAsync("{}", nodes: 1);
+
+        await shop.Cluster.SkipAsync(TimeSpan.FromMinutes(61));
+
+        await shop.Cluster.AdvanceUntilAsync(() => shop.Home.State!.GetAll<VolumeBackup>().Any());
+    }
+
     [Theory]
     [InlineData("{backup: {schedule: 'off'}}", "--keep 48")]
     [InlineData("{}", "--volumes off")]

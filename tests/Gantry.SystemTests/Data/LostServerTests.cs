@@ -94,7 +94,8 @@ public sealed class LostServerTests
         await laptop.TryRunAsync($"{Restore} | sed '/^start/q'", Ct);
         await laptop.RunAsync(Restore, Ct);
         Assert.Equal(before, await laptop.RunAsync($"SERVER=$M2; {Read}", Ct));
-        await laptop.RunAsync($"{Sql} 'delete from items'; {Restore}", Ct);
+        await laptop.RunAsync($"{Sql} 'delete from items'; {Restore}; cd shop; gantry up", Ct);
+        Assert.Equal(lab.Machines[0].Address, await laptop.RunAsync("gantry context ls -q", Ct));
         Assert.Equal("0", await laptop.RunAsync($"{Sql} 'select count(*) from items'", Ct));
     }
 

@@ -27,7 +27,11 @@ internal static class ClusterInitCommand
             Description = RemoteInstallOptions.MachineDescription,
             Arity = ArgumentArity.OneOrMore,
         };
-        var name = TextOption.Create("--name", "Name of the context that is saved (default: the first host)", "NAME");
+        var name = TextOption.Create(
+            "--name",
+            "Name of the context that is saved (default: the one that this cluster has, or else the first host)",
+            "NAME"
+        );
         var addresses = new Option<string[]>("--advertise")
         {
             Description =
@@ -100,7 +104,7 @@ internal static class ClusterInitCommand
                     await source.ThrowIfAliveAsync(context, machines.Select(machine => machine.ApiAddress), ct);
                 return context.IsDryRun
                     ? await PreviewAsync(context, machines, source, ct)
-                    : await InitAsync(context, machines, context.Get(name) ?? parsed[0].Host, source, ct);
+                    : await InitAsync(context, machines, context.Get(name), source, ct);
             });
     }
 
@@ -166,7 +170,7 @@ internal static class ClusterInitCommand
     private static async Task<int> InitAsync(
         CommandContext context,
         List<Machine> machines,
-        string name,
+        string? name,
         RecoverySource? source,
         CancellationToken ct
     )
@@ -176,10 +180,10 @@ internal static class ClusterInitCommand
         await founder.InstallAsync(ct);
         if (source is not null)
             await source.InstallAsync(founder, ct);
-        var entry = await StartServerAsync(context, machines[0], ct) with { Name = name };
+        var entry = await StartServerAsync(context, machines[0], ct);
 
         // Saved now, so that the cluster can be examined if a later machine fails.
-        name = SaveContext(context, entry);
+        name = SaveContext(context, entry with { Name = name ?? entry.Name });
         context = context.WithTarget(entry.ToTarget());
         await SaveRecoveryKeyAsync(context, founder, ct);
 
@@ -289,15 +293,24 @@ internal static class ClusterInitCommand
                 : "gantry server, log in /var/log/gantry.log; there is no systemd, so configure your init system to run 'gantry server' at boot"
         );
         var address = (ApiAddress.Https)ApiAddress.Parse(machine.ApiAddress);
-        var authority = await LoginCommands.EstablishTrustAsync(context, address, output.Split('\n')[^1], ct);
-        var entry = new CliContextFileEntry(Name: "", [machine.ApiAddress], Token: null, authority);
-        var saved = CliContextFile.FromEnvironment(context.Environment.Variable).Load().Contexts;
-        foreach (
-            var token in saved
-                .Where(other => other.CertificateAuthority == authority)
-                .Select(other => other.Token)
-                .OfType<string>()
-        )
+
+        // As the context file has it, so that it compares equal.
+        var authority =
+            $"{(await LoginCommands.EstablishTrustAsync(context, address, output.Split('\n')[^1], ct)).TrimEnd()}\n";
+        var saved = CliContextFile
+            .FromEnvironment(context.Environment.Variable)
+            .Load()
+            .Contexts.Where(other => other.CertificateAuthority == authority)
+            .ToList();
+
+        // Projects remember their cluster by the name of its context, also after a restore on another machine.
+        var entry = new CliContextFileEntry(
+            saved.FirstOrDefault()?.Name ?? machine.Host,
+            [machine.ApiAddress],
+            Token: null,
+            authority
+        );
+        foreach (var token in saved.Select(other => other.Token).OfType<string>())
         {
             if (await IsAdministratorAsync(context, entry with { Token = token }, ct))
                 return entry with { Token = token };

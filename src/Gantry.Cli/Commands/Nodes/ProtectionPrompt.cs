@@ -2,6 +2,7 @@ using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
+using Gantry.Model.Backups;
 using Gantry.Model.Conditions;
 using Gantry.Model.Notifications;
 
@@ -56,6 +57,8 @@ internal sealed class ProtectionPrompt(CommandContext context)
 
     private async Task ConfigureStorageAsync(string url, CancellationToken ct)
     {
+        if (!url.StartsWith(S3Address.Scheme, StringComparison.Ordinal))
+            url = S3Address.Scheme + url;
         Dictionary<string, string?> answers = [];
         if (context.Environment.Variable("AWS_SECRET_ACCESS_KEY") is null)
         {

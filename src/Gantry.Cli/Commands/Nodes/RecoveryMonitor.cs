@@ -72,7 +72,7 @@ internal sealed class RecoveryMonitor(CommandContext context)
                     .Select(operation => operation.Batch)
                     .Where(followed.Add)
             )
-                await FollowAsync(restores.FindAll(operation => operation.Batch == batch), ct);
+                await FollowAsync(restores.First(operation => operation.Batch == batch), report, ct);
 
             var current =
                 $"{followed.Count} {string.Join(' ', report.Stacks.Select(stack => stack.Services.Sum(service => service.InService)))}";
@@ -107,9 +107,14 @@ internal sealed class RecoveryMonitor(CommandContext context)
             stack.State is "stopped" or "down"
             || (
                 stack.State == "running"
+                && HasStarted(stack)
                 && stack.Services.All(service => service.InService >= service.Wanted || service.State == "complete")
             )
         );
+
+    // The services follow a moment after their stack.
+    private static bool HasStarted(StackStatus stack) =>
+        stack.Services is [] || stack.Services.Any(service => service.State != "stopped");
 
     private static bool IsComingUp(StatusReport report, StackStatus stack) =>
         !IsDone(report, stack)
@@ -154,23 +159,30 @@ internal sealed class RecoveryMonitor(CommandContext context)
             .ToList();
         foreach (var operation in await ListRestoresAsync(ct))
         {
-            if (waits.Exists(wait => wait.Fix.EndsWith($"operation retry {operation.Id}", StringComparison.Ordinal)))
+            if (
+                waits.Exists(wait =>
+                    $"{wait.Fix};".Contains($"operation retry {operation.Id};", StringComparison.Ordinal)
+                )
+            )
                 await context.Api.SendAsync(OperationApi.Retry.Bind($"{operation.Id}"), ct);
         }
     }
 
-    private async Task FollowAsync(List<NodeOperationItem> batch, CancellationToken ct)
+    private async Task FollowAsync(NodeOperationItem restore, StatusReport report, CancellationToken ct)
     {
-        context.Printer.WriteLine($"Restoring the data of {batch[0].Stack}.");
-        await new OperationMonitor(context, batch[0].Batch) { PrintsOnlyOutput = true }.WatchAsync(ct);
+        // Later, the newest backup is one of the restored data.
+        var savedAt = report.Stacks.FirstOrDefault(stack => stack.Stack == restore.Stack)?.BackedUpAt;
+        context.Printer.WriteLine(
+            $"Restoring the data of {restore.Stack}{(savedAt is null ? "" : $", whose last backup is from {savedAt:u}")}."
+        );
+        await new OperationMonitor(context, restore.Batch) { PrintsOnlyOutput = true }.WatchAsync(ct);
     }
 
     private void Finish(StatusReport report)
     {
         foreach (var stack in report.Stacks)
         {
-            var age = stack.BackedUpAt is { } at ? $", last backup {at:u}" : "";
-            context.Printer.WriteLine($"{stack.Stack}: {stack.State}{age}");
+            context.Printer.WriteLine($"{stack.Stack}: {stack.State}");
             if (stack.NotSaved is { } names)
                 context.Printer.WriteWarning($"No schedule has saved {string.Join(", ", names)} of {stack.Stack}.");
         }

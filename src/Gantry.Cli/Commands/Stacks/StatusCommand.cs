@@ -92,10 +92,7 @@ internal sealed class StatusCommand(CommandContext context)
                 ? $"Preview of {preview.Parent}, from branch {preview.Branch}. It has no backups."
                 : $"Last backup: {FormatBackup(stack)}{FormatNextBackup(stack)}"
         );
-        if (stack.NotSaved is { } names)
-            Print(
-                $"Not backed up: {string.Join(", ", names)}. To change that, keep the data in a volume, and give its service an x-gantry.backup."
-            );
+        PrintNotSaved(stack.NotSaved ?? []);
         PrintPreviews([.. report.Stacks.Skip(1)]);
         PrintProblems(report);
     }
@@ -149,6 +146,15 @@ internal sealed class StatusCommand(CommandContext context)
         }
 
         Printer.WriteTable(table);
+        PrintNotSaved([.. stacks.SelectMany(stack => stack.NotSaved ?? []).Distinct()]);
+    }
+
+    private void PrintNotSaved(IReadOnlyList<string> names)
+    {
+        if (names.Count > 0)
+            Print(
+                $"Not backed up: {string.Join(", ", names)}. To change that, keep the data in a volume, and give its service an x-gantry.backup."
+            );
     }
 
     private void PrintProblems(StatusReport report)

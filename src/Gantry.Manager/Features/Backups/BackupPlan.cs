@@ -16,6 +16,9 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
     /// <summary>A nightly backup must not wait a day after a failure, nor pause its database every few minutes.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromHours(1);
 
+    /// <summary>A new stack has settled by then, and has its first data.</summary>
+    private static readonly TimeSpan FirstBackupDelay = TimeSpan.FromHours(1);
+
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromDays(30);
 
     /// <summary>Null unless it is about a service.</summary>
@@ -36,6 +39,9 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
         get;
         init => field = value < MaxTimeout ? value : MaxTimeout;
     } = VolumeBackupPolicy.DefaultTimeout;
+
+    /// <summary>When it runs once ahead of its schedule; null if it does not.</summary>
+    public DateTimeOffset? EarlyRunAt { get; init; }
 
     /// <summary>It fails rather than pause the containers for an upload.</summary>
     public bool AvoidsLongPause { get; init; }
@@ -130,7 +136,7 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
         var last = Status.LastAttemptAt ?? Since;
         if (HaveKeysChanged || FollowsRestore || last > now + (Interval < RetryDelay ? Interval : RetryDelay))
             return now;
-        var next = GetNextOccurrence(last);
+        var next = ((DateTimeOffset?[])[GetNextOccurrence(last), EarlyRunAt]).Min();
         return Status.Problem is not null && last + RetryDelay < next ? last + RetryDelay : next;
     }
 
@@ -162,7 +168,11 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
         if (isUnasked)
             policy = policy with { MaxPause = policy.MaxPause ?? VolumeBackupPolicy.ShortMaxPause };
         var schedule = nightly.Count > 0 ? BackupSettings.Nightly : BackupSettings.Off;
-        return Create(state, id, service, policy, schedule) with { AvoidsLongPause = isUnasked };
+        return Create(state, id, service, policy, schedule) with
+        {
+            AvoidsLongPause = isUnasked,
+            EarlyRunAt = FindEarlyRun(state, status, service),
+        };
     }
 
     private static BackupPlan Create(
@@ -181,13 +191,29 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
             Timeout = policy.Timeout ?? VolumeBackupPolicy.DefaultTimeout,
             IsSuspended =
                 state.Settings.IsPausedCopy
-                || state.FindStack(service.Stack)?.PendingRestore is not null
+                || IsInTransition(state, service)
                 || (
                     VolumeBackupSource.IsIdle(service)
                         ? !NeedsBackupWhileIdle(state, state.GetBackupStatus(id), service, policy)
                         : service.FileSpec.Mode.IsJob && !state.GetUses(service).Any(use => use.Volume.Homes.Count > 0)
                 ),
         };
+
+    // A service follows the start of its stack a moment later, and is then neither stopped nor ready.
+    private static bool IsInTransition(Snapshot state, Service service) =>
+        state.FindStack(service.Stack) is { } stack
+        && (stack.PendingRestore is not null || (service.IsStopped && !stack.Stops(service.Name)));
+
+    // The first night may be a day away, and a new bucket would be empty until then.
+    private static DateTimeOffset? FindEarlyRun(Snapshot state, BackupStatus status, Service service)
+    {
+        if (status.LastAttemptAt is not { } last)
+            return state.FindStack(service.Stack)?.UpdatedAt + FirstBackupDelay;
+        var isElsewhere = status
+            .Locations.Select(state.FindBackup)
+            .Any(backup => backup is not null && !IsInCurrentStorage(state, backup));
+        return isElsewhere && status.Problem is null ? last : null;
+    }
 
     private static DateTimeOffset? FindRestoreTime(Snapshot state, Service service, VolumeBackupPolicy policy)
     {

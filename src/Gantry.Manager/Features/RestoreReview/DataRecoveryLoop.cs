@@ -115,7 +115,7 @@ internal sealed class DataRecoveryLoop(
                         tx,
                         stack,
                         $"Its data cannot be restored. {ex.Message}",
-                        $"Correct that, or run: gantry backup restore {stack}"
+                        $"Correct that, or restore it with other options: gantry backup restore {stack}"
                     ),
                 ct
             );
@@ -158,16 +158,18 @@ internal sealed class DataRecoveryLoop(
     {
         var (tx, state) = (change.Tx, change.Tx.State);
         var attempts = lost.Select(data => FindAttempt(state, data)).OfType<NodeOperation>().ToList();
-        if (
-            attempts.Find(operation => operation is { IsActive: false, State: not NodeOperationState.Succeeded }) is
-            { } failed
-        )
+        var failed = attempts
+            .Where(operation => operation.State != NodeOperationState.Succeeded)
+            .DistinctBy(operation => operation.Id)
+            .ToList();
+        if (failed.Count > 0)
         {
+            var commands = string.Join("; ", failed.Select(operation => $"gantry operation retry {operation.Id}"));
             Wait(
                 tx,
                 stack,
-                $"The restore of its data has failed. {failed.Problem}",
-                $"Correct the cause, and run: gantry operation retry {failed.Id}"
+                $"The restore of its data has failed. {failed[0].Problem}",
+                $"Correct the cause, and run: {commands}"
             );
             return;
         }

@@ -162,6 +162,8 @@ internal sealed class DeployCommitter(
     {
         if (request.Condition.Check(spec.Name, state.FindStack(spec.Name)) is { } conflict)
             return new StackChangeOutcome.PreconditionFailed(conflict);
+        if (state.FindStack(spec.Name)?.FindRestoreObstacle() is { } obstacle)
+            return new StackChangeOutcome.Rejected(obstacle);
         if (
             state.GetEnvironment(spec.Name).Version != request.VariablesVersion
             || spec.Services.Any(service => HasOtherSources(service, request))

@@ -104,6 +104,8 @@ internal sealed class RollBackStackOperation(
             return NotFoundErrors.CreateForStack(name);
         if (condition.Check(name, stack) is { } conflict)
             return new StackChangeOutcome.PreconditionFailed(conflict);
+        if (stack.FindRestoreObstacle() is { } obstacle)
+            return new StackChangeOutcome.Rejected(obstacle);
         if ((request.Revision ?? FindLastGoodRevision(state, stack)) is not { } number)
             return new StackChangeOutcome.Rejected(
                 $"Stack '{name}' has no earlier revision that was deployed successfully. List its revisions with 'gantry stack history {name}'."

@@ -81,6 +81,10 @@ internal static class StopStackOperation
             return refusal;
 
         var stack = state.FindStack(name)!;
+
+        // If the restore cannot go on, this command gives the data up.
+        if (stack is { PendingRestore.Problem: null } && stack.FindRestoreObstacle() is { } obstacle)
+            return new StackChangeOutcome.Rejected(obstacle);
         var all = state.GetServices(name).Select(service => service.Name).ToList();
         var starting = services is [] ? all : AddSidecars(state, name, AddDependencies(state, name, services));
         if (!stack.IsStopped && !starting.Exists(stack.Stops))
