@@ -395,8 +395,9 @@ internal static class IngressRouteMapper
         return null;
     }
 
+    // A variable always gives a text.
     private static string? ReadMaintenance(YamlValue value) =>
-        value.Node is YamlNode.Scalar { Kind: ScalarKind.Bool }
+        value.Node is YamlNode.Scalar scalar && (scalar.Kind == ScalarKind.Bool || bool.TryParse(scalar.Text, out _))
             ? value.ReadBool() is true
                 ? "This service is down for maintenance. Try again later."
                 : null

@@ -10,20 +10,6 @@ internal static class SourceChangeExtensions
 {
     private const int MaxPreviewStatuses = 100;
 
-    /// <summary>Records that the new revision of a stack only has other images, so that it is no change by hand.</summary>
-    /// <param name="before">The stack before that revision.</param>
-    public static void AdvanceSource(this Transaction tx, Stack before)
-    {
-        var next = before.Revision + 1;
-        if (
-            tx.State.FindByName<GitSource>(before.Name) is { } source
-            && source.Revision == before.Revision
-            && tx.Base.FindStack(before.Name)?.Revision == before.Revision
-            && tx.State.FindStack(before.Name)?.Revision == next
-        )
-            tx.Put(source with { Revision = next });
-    }
-
     /// <summary>Pauses the source of a stack, if it has one that is not paused.</summary>
     /// <param name="cause">Follows the actor's name, for example <c>rolled the stack back</c>.</param>
     /// <returns>The warnings for the actor.</returns>

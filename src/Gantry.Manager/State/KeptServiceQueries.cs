@@ -10,9 +10,9 @@ internal static class KeptServiceQueries
 {
     /// <summary>Whether applying the revision must not touch the service, so that it also keeps changes made by hand.</summary>
     public static bool LeavesAlone(this StackRevision revision, [NotNullWhen(true)] Service? service) =>
-        revision is { RollbackTo: null, KeptServices: { } kept }
+        revision.RollbackTo is null
         && service is { IsRemoved: false }
-        && kept.Contains(service.Name)
+        && (revision.IsAmendment || revision.KeptServices?.Contains(service.Name) is true)
         && revision.Services.Any(spec =>
             spec.Name == service.Name && CanonicalJson.ComputeHash(spec) == CanonicalJson.ComputeHash(service.FileSpec)
         );

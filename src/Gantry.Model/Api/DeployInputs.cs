@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.Api;
 
 /// <summary>What the cluster contributes to the next deploy of a stack. A client needs it to read the files, and to build.</summary>
@@ -18,6 +20,12 @@ public sealed record DeployInputs(
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>
+    /// The new values whose release has failed, or waits for a build; null for a removal. <see cref="Variables"/> has those that run.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string?>? NotApplied { get; init; }
 }
 
 /// <summary>The built image of a service's last version that has not failed.</summary>

@@ -79,6 +79,10 @@ public sealed record ServiceStatus(
 /// </param>
 public sealed record ServiceUrl(string? Hostname, string Path, string? Certificate)
 {
+    /// <summary>Whether the ingress answers with status 503, in place of the service.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsInMaintenance { get; init; }
+
     /// <param name="server">The host under which the reader reaches the cluster.</param>
     public string Format(string server) => $"{(Certificate is null ? "http" : "https")}://{Hostname ?? server}{Path}";
 }

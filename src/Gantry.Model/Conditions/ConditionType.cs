@@ -32,6 +32,7 @@ public static class ConditionType
     public const string NodeCloned = "node_cloned";
     public const string NodeDown = "node_down";
     public const string NodeFlapping = "node_flapping";
+    public const string NotApplied = "not_applied";
     public const string OptionsDiffer = "options_differ";
     public const string PortOpen = "port_open";
     public const string PreviewsUnprotected = "previews_unprotected";
@@ -52,6 +53,7 @@ public static class ConditionType
     public const string TasksRejected = "tasks_rejected";
     public const string TmpfsNotShared = "tmpfs_not_shared";
     public const string TokenExpiring = "token_expiring";
+    public const string VariableHidden = "variable_hidden";
     public const string VolumeUnavailable = "volume_unavailable";
     public const string WritesLeftBehind = "writes_left_behind";
 }

@@ -39,6 +39,10 @@ public sealed record StoredSecretVersion(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool OverridesFiles { get; init; }
 
+    /// <summary>The stacks in which an update to this version was rolled back. Their deploys do not try it again. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? FailedIn { get; init; }
+
     public IReadOnlyDictionary<string, string> Labels
     {
         get;

@@ -125,6 +125,16 @@ public sealed record ServiceSpec(
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
 
+    /// <summary>Returns it with the image of another version, and with what was recorded about that image.</summary>
+    public ServiceSpec WithImageOf(ServiceSpec other) =>
+        this with
+        {
+            Container = Container.WithImage(other.Container.GetImage()),
+            ImageByName = other.ImageByName,
+            Build = other.Build,
+            Placement = other.Container.BuiltImage is null ? Placement : Placement with { Platform = other.Placement.Platform },
+        };
+
     /// <summary>Returns the ports that are published on every node, and those in host mode.</summary>
     public IEnumerable<PublishedPort> GetAllPorts() => Ports.Concat(Container.HostPorts);
 

@@ -29,6 +29,10 @@ public sealed record CommitStatus(string Commit, CommitOutcome Outcome)
     /// <summary>The removed preview in whose name it is posted; null for the stack of the source.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Preview { get; init; }
+
+    /// <summary>For <see cref="CommitOutcome.Hidden"/>: the names of the variables, separated by commas.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Variables { get; init; }
 }
 
 /// <summary>The states of a <see cref="CommitStatus"/>.</summary>
@@ -51,4 +55,10 @@ public enum CommitOutcome
 
     /// <summary>Its preview was removed before it was deployed.</summary>
     Removed,
+
+    /// <summary>A user has replaced its files or images.</summary>
+    Replaced,
+
+    /// <summary>A stored variable hides a value that it has changed.</summary>
+    Hidden,
 }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 
@@ -79,6 +80,14 @@ public sealed record GitSource(string Stack, GitSettings Settings, byte[] Sealed
     /// <summary>For the source of a preview: when the last push to its branch was seen.</summary>
     public DateTimeOffset? PushedAt { get; init; }
 
+    /// <summary>The change of variables that waits for a build, or whose build has failed; null if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public VariableAttempt? VariableAttempt { get; init; }
+
+    /// <summary>The stored variables that hide a value which a commit has changed. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? HiddenVariables { get; init => field = value is [] ? null : value; }
+
     /// <summary>Returns it after a commit was read, without the waits and problems of the last one. That ends a build in progress.</summary>
     public GitSource WithCommit(GitCommit commit) =>
         this with
@@ -87,8 +96,7 @@ public sealed record GitSource(string Stack, GitSettings Settings, byte[] Sealed
             HasNewSettings = false,
             Wait = null,
             Refusal = null,
-            FetchFailure = null,
-            Build = Build is null ? null : Build with { Stage = CommitBuildStage.Ended },
+            FetchFailure = null, VariableAttempt = FindOpenAttempt(), Build = Build is null ? null : Build with { Stage = CommitBuildStage.Ended },
         };
 
     /// <summary>Returns it after a change of what its commit is read with, so that a poll reads that again at once.</summary>
@@ -99,6 +107,9 @@ public sealed record GitSource(string Stack, GitSettings Settings, byte[] Sealed
             UpdatedAt = now,
             PollRequests = PollRequests + 1,
         };
+
+    /// <returns>Null unless a change of variables waits for its release.</returns>
+    public VariableAttempt? FindOpenAttempt() => VariableAttempt is { Problem: null } open ? open : null;
 
     /// <returns>The full name of the job that builds <see cref="Commit"/> or has built it; null if none has started.</returns>
     public string? FindBuildJob() => Build is { Job: { } job } && Build.Commit == Commit?.Id ? $"{Stack}_{job}" : null;
@@ -122,6 +133,14 @@ public sealed record GitSource(string Stack, GitSettings Settings, byte[] Sealed
 /// <summary>The images that a commit needs, and their registries do not have yet.</summary>
 /// <param name="Reason">The answer for the first of them.</param>
 public sealed record ImageWait(IReadOnlyList<string> Images, string Reason, DateTimeOffset Since);
+
+/// <summary>A change of variables that an image is built from. It is released with the commit, after the build.</summary>
+/// <param name="RunningCommit">The hash of the commit that ran when it was made; null if the last commit did not run.</param>
+public sealed record VariableAttempt(IReadOnlyList<string> Names, string? RunningCommit, IReadOnlyList<string> AcceptedDangers)
+{
+    /// <summary>Why it was not released; null while it may be.</summary>
+    public string? Problem { get; init; }
+}
 
 /// <summary>Why a stack does not follow its repository.</summary>
 public sealed record SourceProblem(string Message, DateTimeOffset Since);

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Secrets;
 
 namespace Gantry.Model.Stacks;
@@ -9,6 +10,13 @@ public sealed record StackEnvironment(string Stack, byte[] SealedVariables, int 
 {
     /// <inheritdoc cref="Api.DeployInputs.UsesIgnoredOverride"/>
     public bool? UsesIgnoredOverride { get; init; }
+
+    /// <summary>
+    /// The variables whose last change has failed, or waits for a build. Deploys use the values of the running revision instead.
+    /// Null: none.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? NotApplied { get; init => field = value is [] ? null : value; }
 
     byte[] IEncryptedObject.Ciphertext => SealedVariables;
 

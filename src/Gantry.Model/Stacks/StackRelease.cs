@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using System.Collections.ObjectModel;
 using Gantry.Model.Services;
 
@@ -38,6 +39,14 @@ public sealed record StackRelease(int Revision, DateTimeOffset StartedAt)
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>The revision that a rollback returns to; null if there is none, or it is not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? PreviousRevision { get; init; }
+
+    /// <summary>The stored variables whose new values a rollback leaves unapplied. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? ChangedVariables { get; init => field = value is [] ? null : value; }
 
     /// <summary>Why the stack is rolled back. Null while it is not.</summary>
     public ReleaseFailure? Failure { get; init; }

@@ -48,6 +48,25 @@ public sealed record StackRevision(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? AcceptedDangers { get; init; }
 
+    /// <summary>The earlier revision that has brought its files and code; null if it has brought them itself.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? FilesOf { get; init; }
+
+    /// <summary>Whether it was made from the running services. It then keeps their overrides, and leaves unchanged ones alone.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsAmendment { get; init; }
+
+    /// <summary>Whether a service is not as the files describe it, because a rollback has changed or kept it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool DiffersFromFiles { get; init; }
+
+    /// <summary>The names of the stored variables that it was made for. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? ChangedVariables { get; init; }
+
+    /// <summary>Returns the number of the revision that has brought its files and code.</summary>
+    public int GetFilesRevision() => FilesOf ?? Number;
+
     byte[] IEncryptedObject.Ciphertext => Bundle;
 
     string IEncryptedObject.Description => $"the files of revision {Number} of stack {Stack}";

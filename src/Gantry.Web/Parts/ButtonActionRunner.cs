@@ -146,7 +146,7 @@ public sealed class ButtonActionRunner(
         );
         return await dialog.Result is { Canceled: false }
             && await RunChangeAsync(
-                $"Deploying {preview.Plan.Stack}.",
+                preview.Plan.IsEmpty ? $"Stored. No service of {preview.Plan.Stack} is updated." : $"Deploying {preview.Plan.Stack}.",
                 command ?? DeployCommand,
                 change.ExpectETag(preview.Plan.FromTag)
             );
@@ -197,12 +197,13 @@ public sealed class ButtonActionRunner(
     }
 
     /// <summary>Deploys an earlier revision of a stack.</summary>
+    /// <param name="revision">Null for the last one that has succeeded.</param>
     /// <param name="runsJobs">Also runs the revision's <c>pre_deploy</c> commands and other one-time jobs.</param>
-    public Task RollBackAsync(string stack, int revision, bool runsJobs = false) =>
-        RunChangeAsync(
-            $"Rolling {stack} back to revision {revision}.",
-            $"gantry stack rollback {stack} {revision}{(runsJobs ? " --run-jobs" : "")}",
-            StackApi.RollBack.Bind(stack).WithQuery("revision", revision).WithQuery("runJobs", runsJobs)
+    public Task RollBackAsync(string stack, int? revision, bool runsJobs = false) =>
+        ReviewAsync(
+            revision is null ? $"Roll {stack} back?" : $"Roll {stack} back to revision {revision}?",
+            StackApi.RollBack.Bind(stack).WithQuery("revision", revision).WithQuery("runJobs", runsJobs),
+            $"gantry stack rollback {stack}{(revision is null ? "" : $" {revision}")}{(runsJobs ? " --run-jobs" : "")}"
         );
 
     /// <summary>Deletes a secret or config, after the user has typed its name.</summary>

@@ -64,13 +64,26 @@ public sealed class CommitBuildTests
         await shop.PushAsync("'${V:-v1}'");
         await shop.Cluster.RunAsync(shop.Follow);
 
-        Assert.Contains(
-            "old values",
-            (await shop.Cluster.RunAsync("env set -p shop V=v2 --yes")).Error,
-            StringComparison.Ordinal
-        );
+        await shop.Cluster.RunAsync("env set -p shop V=v2 --yes");
 
-        await shop.Cluster.AdvanceUntilAsync(() => shop.ListVersions() is ["v2"]);
+        Assert.Equal(["v2"], shop.ListVersions());
+    }
+
+    [Fact]
+    public async Task A_variable_whose_build_fails_changes_nothing()
+    {
+        await using var shop = await BuiltShop.StartAsync();
+        var commit = await shop.PushAsync("'${V:-v1}'", "environment: {V: '${V:-v1}'}");
+        await shop.Cluster.RunAsync(shop.Follow);
+        var web = Assert.Single(shop.Cluster.RunningContainers("shop_web")).Id;
+
+        await shop.Cluster.RunAsync("env set -p shop V=broken --yes", ExitCode.DeploymentFailed);
+
+        await shop.WaitForAsync(commit, "current");
+        Assert.Equal(web, Assert.Single(shop.Cluster.RunningContainers("shop_web")).Id);
+        Assert.Equal(["not_applied shop RolledBack"], await shop.Cluster.ListConditionsAsync());
+        await shop.WaitForAsync(await shop.PushAsync("'${V:-v2}'"), "current");
+        Assert.Equal(["v2"], shop.ListVersions());
     }
 
     [Theory]

@@ -132,6 +132,39 @@ public sealed class CommitStatusTests
         Assert.Empty(api.List(silent));
     }
 
+    [Theory]
+    [InlineData("${TAG}", "TAG=v3", "${TAG}", "TAG=v4")]
+    [InlineData("${TAG:-v3}", "", "${TAG:-v4}", "")]
+    public async Task A_commit_is_not_green_while_a_stored_variable_hides_its_change(string first, string firstFile, string second, string secondFile)
+    {
+        var api = new CommitStatusApi();
+        await using var shop = await StartAsync(api);
+        await WaitForAsync(shop, api, await PushAsync(first, firstFile), "success");
+        await shop.Cluster.RunAsync("env set -p shop TAG=v3 --yes");
+
+        var commit = await PushAsync(second, secondFile);
+        await WaitForAsync(shop, api, commit, "failure");
+        Assert.Equal(["variable_hidden shop NotDeclared"], await shop.Cluster.ListConditionsAsync());
+
+        await shop.Cluster.RunAsync("env rm -p shop TAG --yes");
+        await WaitForAsync(shop, api, commit, "success");
+        shop.AssertRuns("v4");
+
+        Task<string> PushAsync(string version, string dotenv) =>
+            shop.Git.CommitAsync("Change", [("compose.yaml", VersionedApp.Compose($"'{version}'")), (".env", dotenv)]);
+    }
+
+    [Fact]
+    public async Task A_commit_is_no_longer_green_when_a_user_deploys_other_files()
+    {
+        var api = new CommitStatusApi();
+        await using var shop = await StartAsync(api);
+
+        await shop.Cluster.DeployAsync("shop", VersionedApp.Compose("v9"));
+
+        await WaitForAsync(shop, api, await shop.Git.RunAsync("git rev-parse HEAD"), "error");
+    }
+
     private static async Task<FollowedShop> StartAsync(CommitStatusApi api)
     {
         var shop = await FollowedShop.StartAsync();

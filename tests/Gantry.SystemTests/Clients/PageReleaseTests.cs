@@ -50,6 +50,7 @@ public sealed class PageReleaseTests : PageTest
         await Revision(2).GetByRole(AriaRole.Button, new() { Name = "What changed" }).ClickAsync();
         await Page.GetByText("service db: environment: ~VERSION").WaitForAsync();
         await Revision(1).GetByRole(AriaRole.Button, new() { Name = "Roll back to this" }).ClickAsync();
+await ConfirmAsync("Deploy");
         await Revision(3).GetByText("current").WaitForAsync();
 
         await Browser.OpenAsync("deploy/shop");
@@ -64,11 +65,12 @@ public sealed class PageReleaseTests : PageTest
         Assert.Equal(Shop, await File.ReadAllTextAsync(await saved.PathAsync(), Ct));
         await file.FillAsync(Shop.Replace("0 3 * * *", "0 4 * * *", StringComparison.Ordinal));
         await Button("Deploy 1 change").ClickAsync();
-        await Button("Roll back to revision 3").ClickAsync();
+        await Button("Roll back").ClickAsync();
+await ConfirmAsync("Deploy");
         await Browser.OpenAsync("stacks/shop?tab=history");
         await Revision(5).GetByText("current").WaitForAsync();
-        await Page.RunAndWaitForRequestAsync(
-            () => Revision(3).GetByRole(AriaRole.Button, new() { Name = "Roll back and run its jobs" }).ClickAsync(),
+        await Revision(3).GetByRole(AriaRole.Button, new() { Name = "Roll back and run its jobs" }).ClickAsync();
+await Page.RunAndWaitForRequestAsync(() => ConfirmAsync("Deploy"),
             request => request.Url.EndsWith("runJobs=true", StringComparison.Ordinal)
         );
         await Revision(6).GetByText("current").WaitForAsync();
@@ -118,6 +120,7 @@ public sealed class PageReleaseTests : PageTest
             .First.WaitForAsync();
         await Browser.OpenAsync("");
         await Button("Roll back").ClickAsync();
+await ConfirmAsync("Deploy");
 
         await Server.WaitUntilAsync(
             token => Server.IsInServiceAsync("crashing", token),

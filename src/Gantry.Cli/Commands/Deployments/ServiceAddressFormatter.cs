@@ -15,7 +15,7 @@ internal static class ServiceAddressFormatter
 
     private static string Format(ServiceUrl url, string server)
     {
-        var address = url.Format(server);
+        var address = url.Format(server) + (url.IsInMaintenance ? " (maintenance)" : "");
         return url.Certificate switch
         {
             null => address,

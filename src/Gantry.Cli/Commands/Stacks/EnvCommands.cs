@@ -55,7 +55,9 @@ internal static class EnvCommands
                     context.Printer.WriteLine(context.Printer.IsTerminal ? TerminalTextSanitizer.Sanitize(line) : line);
                 }
 
-                return ExitCode.Ok;
+                foreach (var (name, value) in context.Get(quiet) ? [] : inputs.NotApplied?.ToList() ?? [])
+                        context.Printer.WriteLine($"# Not applied: {TerminalTextSanitizer.Sanitize(value is null ? $"the removal of {name}" : FormatLine(name, value))}");
+                    return ExitCode.Ok;
             });
     }
 

@@ -1,3 +1,4 @@
+using Gantry.Client;
 using System.CommandLine;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Commands.Projects;
@@ -101,14 +102,22 @@ internal static class StackHistoryCommands
             .With(shared.Common.Accept)
             .WithChangeOptions(shared)
             .WithAction(shared, async (context, ct) =>
-                await new ChangeSubmitter(context).RunAsync(
-                    StackApi
+                {
+                    var rollback = StackApi
                         .RollBack.Bind(await findStack(context, ct))
                         .WithQuery("revision", context.Get(revision))
-                        .WithQuery("runJobs", context.Get(runJobs)),
-                    ct
-                )
-            );
+                        .WithQuery("runJobs", context.Get(runJobs));
+                    return await ConfirmAsync(context, rollback, ct) ? await new ChangeSubmitter(context).RunAsync(rollback, ct) : ExitCode.Error;
+                });
+    }
+
+    // A script that rolls back is in a hurry, so only a danger stops it.
+    private static async Task<bool> ConfirmAsync(CommandContext context, ApiRequest<StackChangeResponse> rollback, CancellationToken ct)
+    {
+        if (!context.IsInteractive || context.IsDryRun || context.Get(context.Common.Yes))
+            return true;
+        var preview = await context.Api.CallAsync(context.WithAnswers(rollback).AsDryRun(), ct);
+        return await DeployCommand.ConfirmAsync(context, preview, knownWarnings: null, ct);
     }
 
     private static TableDefinition<StackRevisionItem> DefineTable() =>

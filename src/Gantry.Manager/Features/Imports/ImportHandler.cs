@@ -153,10 +153,10 @@ internal sealed class ImportHandler(
     private async Task DeployAsync(NodeOperationAttempt attempt, ImportPlanStack stack, CancellationToken ct)
     {
         var request = new DeployRequest(stack.Bundle, Message: $"Imported by operation {attempt.Operation.Id}");
-        var import = new DeployExtension { IsImport = true };
+        var import = new DeployInput(request, new DeployCause.Import());
         for (
             var count = 1;
-            await stacks.DeployAsync(stack.Name, request, import, attempt.Caller, ct) is { } problem;
+            await stacks.DeployAsync(stack.Name, import, attempt.Caller, ct) is { } problem;
             count++
         )
         {

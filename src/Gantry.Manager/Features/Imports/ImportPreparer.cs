@@ -46,8 +46,7 @@ internal sealed class ImportPreparer(StoreSecretOperation storeSecret, StackDepl
         foreach (var stack in plan.Summary.Stacks)
             await stacks.CheckAsync(
                 stack.Name,
-                new DeployRequest(stack.Bundle),
-                new DeployExtension { IsImport = true },
+                new DeployInput(new DeployRequest(stack.Bundle), new DeployCause.Import()),
                 attempt.Caller,
                 ct
             );

@@ -58,6 +58,8 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.LoopFailing] = "A part of the manager keeps failing",
         [ConditionType.ManagerUnhealthy] = "Manager {0} is unhealthy",
         [ConditionType.NetworkUnavailable] = "The network of node {0} does not work",
+        [ConditionType.NotApplied] = "Stack {0} runs without a new variable or secret",
+        [ConditionType.VariableHidden] = "A stored variable of {0} hides a commit's value",
         [ConditionType.NodeCloned] = "Two machines claim to be node {0}",
         [ConditionType.NodeDown] = "Node {0} is down",
         [ConditionType.NodeFlapping] = "Node {0} keeps losing its connection",

@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Model.Secrets;
@@ -11,28 +12,35 @@ internal static class SecretVersionSelector
 {
     private const int MaxRetainedVersions = 10;
 
+    /// <param name="isAmendment">Services keep their versions, except of the values that the deploy brings.</param>
     /// <returns>Services with the current versions, or those that this deploy adds.</returns>
     public static StackSpec SelectVersions(
         Snapshot state,
         StackSpec stack,
-        IReadOnlyList<EncryptedSecretValue> pendingValues
-    )
-    {
-        return stack with { Services = [.. stack.Services.Select(service => WithVersions(service, GetVersion))] };
+        IReadOnlyList<EncryptedSecretValue> pendingValues, bool isAmendment = false) {
+        var declared = new Lazy<DeclaredStack>(() => DeclaredStack.Read(state, stack.Name)); return stack with { Services = [.. stack.Services.Select(service => WithVersions(service, (kind, grant) => GetVersion(service, kind, grant)))] };
 
-        int GetVersion(SecretKind kind, SecretOrConfigMount grant) =>
-            pendingValues.FirstOrDefault(value => (value.Kind, value.Name) == (kind, grant.Source)) is { } encrypted
-                ? FindStored(state, encrypted)?.Version ?? GetNextVersion(state, encrypted)
-                : state.FindSecret(kind, grant.Source)?.Version ?? 0;
+        int GetVersion(ServiceSpec service, SecretKind kind, SecretOrConfigMount grant)
+        {
+            var newest = state.FindSecret(kind, grant.Source);
+            var brought = pendingValues.FirstOrDefault(value => (value.Kind, value.Name) == (kind, grant.Source));
+            if (brought is not null && (newest is null || !brought.IsInitial))
+                return FindStored(state, brought)?.Version ?? GetNextVersion(state, brought);
+            var staysAsItIs = isAmendment || newest?.FailedIn?.Contains(stack.Name) is true;
+            var deployed = staysAsItIs ? FindVersion(DeclaredSpec(service.Name), kind, grant) : null;
+            return deployed ?? newest?.Version ?? 0;
+        }
+
+        // A revision that is not applied yet has the later word.
+        ServiceSpec? DeclaredSpec(string name) => declared.Value.Find(name)?.FileSpec;
     }
 
-    /// <summary>Gives a spec the versions that its service has now, which 'secret set' changes without a revision.</summary>
-    public static ServiceSpec KeepVersions(ServiceSpec spec, Service? deployed) =>
-        WithVersions(spec, (kind, grant) =>
-            (
-                deployed?.FileSpec.Container.GetGrants(kind).FirstOrDefault(own => own.Source == grant.Source) ?? grant
-            ).Version
-        );
+    /// <summary>Gives a spec the versions that another has, which 'secret set' changes without a revision.</summary>
+    public static ServiceSpec CopyVersions(ServiceSpec spec, ServiceSpec other) =>
+        WithVersions(spec, (kind, grant) => FindVersion(other, kind, grant) ?? grant.Version);
+
+    private static int? FindVersion(ServiceSpec? spec, SecretKind kind, SecretOrConfigMount grant) =>
+        spec?.Container.GetGrants(kind).FirstOrDefault(own => own.Source == grant.Source)?.Version;
 
     /// <returns>One sentence for each secret or config that does not exist or belongs to another stack.</returns>
     public static IEnumerable<string> Validate(

@@ -89,14 +89,19 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher ciphe
     {
         SecretVersionSelector.Put(context, existing is null ? newOwner : existing.Stack, [encrypted]);
         var newest = context.Tx.State.FindSecret(encrypted.Kind, encrypted.Name)!;
-        if (newest.Version == existing?.Version)
+        if (newest.Version == existing?.Version && newest.FailedIn is null)
             return newest;
+
+        // The same value again is another attempt.
+        context.Tx.Put(newest = newest with { FailedIn = null });
         if (newest.Stack is not null)
             context.Tx.Put(newest = newest with { OverridesFiles = true, IsStored = existing?.IsStored ?? true });
         foreach (
             var service in SecretConsumerFinder.FindServices(context.Tx.State, encrypted.Kind, encrypted.Name).ToList()
         )
         {
+            if (service.FileSpec.Container.GetGrants(newest.Kind).All(g => g.Source != newest.Name || g.Version == newest.Version))
+                continue;
             var next = service with
             {
                 FileSpec = service.FileSpec with { Container = With(service.FileSpec.Container, newest) },

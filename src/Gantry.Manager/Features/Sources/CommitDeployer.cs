@@ -17,7 +17,7 @@ namespace Gantry.Manager.Features.Sources;
 internal sealed class CommitDeployer(
     StateStore store,
     CommitReader reader,
-    DeployStackOperation deploy,
+    DeployStackOperation deploy, DeployCommitter committer,
     ProjectFileStore projectFiles,
     ControlOperationExecutor executor,
     ImageDigestLookup images,
@@ -57,6 +57,7 @@ internal sealed class CommitDeployer(
         if (store.Current.IsPreview(source.Stack))
             call = call with { AcceptedKinds = PreviewDangers };
 
+        call = call with { AcceptedDangers = [.. call.AcceptedDangers, .. source.FindOpenAttempt()?.AcceptedDangers ?? []] };
         var files = await reader.ReadAsync(source, checkout, ct);
         ThrowIfEnvFileIsNotAccepted(source, files);
         if (checkout.IsRebuild && files is { Stack: not null, Images.ByService.Count: 0 })
@@ -139,28 +140,33 @@ internal sealed class CommitDeployer(
             },
             waits: call.IsUnattended && source.Settings.ImageTimeout != TimeSpan.Zero
         );
-        if (call.IsUnattended && files.Stack is not null && await input.IsSameAsAsync(source.Input, ct))
+        var hidden = reader.ListHiddenVariables(source, files);
+        var mayBeSame = call.IsUnattended && files.Stack is not null && hidden is [] && source.FindOpenAttempt() is null;
+        if (mayBeSame && await input.IsSameAsAsync(source.Input, ct))
             return await executor.RunAsync(StoreOnly, call, ct);
 
-        GitSource? prepared = null;
-        var extension = new DeployExtension
-        {
-            IsCommit = true,
-            LookUpImages = () => input.ResolveImagesAsync(ct),
-            BeforeCommit = context =>
-            {
-                prepared = PrepareSource(context);
-                return prepared is null ? CreateConflict(source.Stack) : null;
-            },
-            AfterCommit = (context, outcome) => Record(context.Tx, prepared!, commit, outcome),
-        };
         request = request with
         {
             Message = commit.Subject,
             BuildInputs = files.Images.ByService.ToDictionary(pair => pair.Key, pair => pair.Value.Hash),
         };
-        var report = await deploy.RunAsync(source.Stack, request, condition, call, extension, ct);
+        var cause = WithAttempt(input.ToCause(), source, commit);
+        var resolved = await deploy.ResolveAsync(source.Stack, new DeployInput(request, cause), condition, call, ct);
+        if (resolved.IsRefused)
+            return executor.Refuse(resolved.Refusal, call) with { Warnings = notes };
+        input.SetImages(resolved.Value.Prepared.Images);
+        var report = await deploy.CommitAsync(resolved.Value, Release, ct);
         return report with { Warnings = [.. notes, .. report.Warnings] };
+
+        StackChangeOutcome Release(ChangeContext context)
+        {
+            if (PrepareSource(context) is not { } stored)
+                return CreateConflict(source.Stack);
+            var outcome = committer.Apply(context, resolved.Value);
+            if (!outcome.IsRefusal)
+                Record(context.Tx, stored, cause, outcome);
+            return outcome;
+        }
 
         StackChangeOutcome StoreOnly(ChangeContext context)
         {
@@ -174,13 +180,19 @@ internal sealed class CommitDeployer(
             !files.Images.HasLostImage(context.Tx.State) && prepare(context) is { } stored
                 ? stored.WithCommit(commit) with
                 {
-                    Input = input.ToRecord(context, stored.Input, commit),
+                    Input = input.ToRecord(context, stored.Input, commit), HiddenVariables = hidden,
                 }
                 : null;
     }
 
-    private static void Record(Transaction tx, GitSource source, GitCommit commit, StackChangeOutcome outcome)
-    {
+    private static DeployCause.Commit WithAttempt(DeployCause.Commit cause, GitSource source, GitCommit commit) =>
+        source.FindOpenAttempt() is { } attempt
+            ? cause with { Variables = attempt.Names, RunsIn = attempt.RunningCommit == commit.Id ? source.Revision : null }
+            : cause;
+
+    private static void Record(Transaction tx, GitSource source, DeployCause.Commit cause, StackChangeOutcome outcome) {
+        var commit = source.Commit!;
+        tx.SetApplied(source.Stack, cause.Variables, isApplied: true);
         if (outcome is StackChangeOutcome.DeploymentStarted started)
             tx.Put(
                 tx.State.Find(started.DeploymentId)! with
@@ -193,7 +205,7 @@ internal sealed class CommitDeployer(
         tx.Put(
             source with
             {
-                Revision = tx.State.FindStack(source.Stack)?.Revision,
+                Revision = tx.State.FindNewestRevision(source.Stack)?.GetFilesRevision(), VariableAttempt = null,
                 Warnings = SourcePoller.Summarize(outcome.WarningGroups),
             }
         );

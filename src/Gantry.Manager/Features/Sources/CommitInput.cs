@@ -34,7 +34,7 @@ internal sealed class CommitInput(
             return false;
 
         // The source was allowed to use these registries when it deployed the same files.
-        _found = await FindAsync(ListAlwaysPulled(), ct);
+        _found = await images.FindAsync(ListAlwaysPulled(), stack.Name, [], ct);
         return stack
             .Services.Where(IsAlwaysPulled)
             .All(spec =>
@@ -43,15 +43,14 @@ internal sealed class CommitInput(
             );
     }
 
-    /// <summary>Resolves the tags that every deploy resolves, and checks that the images with new names exist.</summary>
-    public async Task<ImageLookupResults> ResolveImagesAsync(CancellationToken ct) =>
-        _found ??= await FindAsync(ListAlwaysPulled().Concat(waits ? ListAbsent(store.Current) : []), ct);
+    /// <summary>Returns the cause of its deploy, with the images that it needs.</summary>
+    public DeployCause.Commit ToCause() => new() { Images = _found, AwaitedImages = waits ? [.. ListAbsent(store.Current)] : null };
+
+    /// <summary>Takes the answers that its deploy has got from the registries.</summary>
+    public void SetImages(ImageLookupResults found) => _found = found;
 
     /// <summary>Returns the input to store, with the images that are now older than their build contexts.</summary>
-    public SourceInput ToRecord(ChangeContext context, SourceInput? last, GitCommit commit) =>
-        files with
-        {
-            Digests = Digests,
+    public SourceInput ToRecord(ChangeContext context, SourceInput? last, GitCommit commit) => files with { Digests = Digests,
             Builds =
             [
                 .. files.Builds.Select(build =>
@@ -80,14 +79,6 @@ internal sealed class CommitInput(
         var running = SourceConditions.FindRunningDigest(state, service);
         var hasNewImage = service.Container.Image != image || (Digests.GetValueOrDefault(image) ?? running) != running;
         return hasNewImage ? null : new OutdatedImage(image, running, before.Context, commit, context.Now);
-    }
-
-    private async Task<ImageLookupResults> FindAsync(IEnumerable<string> names, CancellationToken ct)
-    {
-        var found = await images.FindAsync(names, stack.Name, [], ct);
-        return waits && found.Problems.Count > 0
-            ? throw new ImageMissingException([.. found.Problems.Keys], found.Problems.Values.First())
-            : found;
     }
 
     // By a followed tag, or by 'stack redeploy'.

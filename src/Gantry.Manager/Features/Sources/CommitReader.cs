@@ -75,7 +75,7 @@ internal sealed class CommitReader(StateStore store, DataKeyCipher cipher, Check
     )
     {
         var (state, settings) = (store.Current, source.Settings);
-        var variables = cipher.AddPreviewVariables(state, preview, cipher.OpenVariables(state, source.Stack));
+        var variables = cipher.AddPreviewVariables(state, preview, cipher.OpenAppliedVariables(state, source.Stack, tried: source.FindOpenAttempt()?.Names));
         var options = new ComposeFileOptions(
             settings.Files ?? [],
             settings.EnvFiles ?? [],
@@ -104,6 +104,12 @@ internal sealed class CommitReader(StateStore store, DataKeyCipher cipher, Check
             throw ApiProblemFactory.CreateRefused(checkout.HideRoot(text));
         }
     }
+
+    /// <inheritdoc cref="HiddenVariableFinder.Find"/>
+    public List<string> ListHiddenVariables(GitSource source, CommitFiles files) =>
+        source.Revision is not null && store.Current.FindNewestRevision(source.Stack) is { } newest
+            ? HiddenVariableFinder.Find(cipher.OpenBundle(newest), files, source.HiddenVariables ?? [])
+            : [];
 
     private static GitUrl ParseUrl(GitSource source) => GitUrl.TryParse(source.Settings.Url)!;
 }

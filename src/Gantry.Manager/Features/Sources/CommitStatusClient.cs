@@ -15,6 +15,9 @@ internal sealed class CommitStatusClient(string token, TimeProvider time)
 {
     private const int MaxResponseBytes = 1 << 20;
 
+    /// <summary>GitHub refuses a longer one.</summary>
+    private const int MaxDescriptionLength = 140;
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
     /// <summary>Returns where each kind of server would have a repository in its API.</summary>
@@ -71,7 +74,7 @@ internal sealed class CommitStatusClient(string token, TimeProvider time)
         {
             ["state"] = FormatState(status.Outcome, api.IsGitLab),
             [api.IsGitLab ? "name" : "context"] = $"gantry/{status.Preview ?? stack}",
-            ["description"] = Describe(status.Outcome),
+            ["description"] = Describe(status),
         };
         if (link is not null)
             body["target_url"] = link;
@@ -108,24 +111,23 @@ internal sealed class CommitStatusClient(string token, TimeProvider time)
         {
             CommitOutcome.Pending => "pending",
             CommitOutcome.Deployed => "success",
-            CommitOutcome.Skipped or CommitOutcome.Removed => isGitLab ? "canceled" : "error",
+            CommitOutcome.Skipped or CommitOutcome.Removed or CommitOutcome.Replaced => isGitLab ? "canceled" : "error",
             CommitOutcome.Refused
             or CommitOutcome.Failed
-            or CommitOutcome.RolledBack
-            or CommitOutcome.Unrecognized
+            or CommitOutcome.RolledBack or CommitOutcome.Hidden or CommitOutcome.Unrecognized
             or _ => isGitLab ? "failed" : "failure",
         };
 
     // Everyone who can see the repository reads this text, so it quotes neither files nor logs.
-    private static string Describe(CommitOutcome outcome) =>
-        outcome switch
-        {
+    private static string Describe(CommitStatus status) => status.Outcome switch {
             CommitOutcome.Pending => "Deploying, or waiting for an image",
             CommitOutcome.Deployed => "Deployed",
             CommitOutcome.Refused => "Refused. 'gantry source inspect' shows why",
             CommitOutcome.RolledBack => "Rolled back by a user",
             CommitOutcome.Skipped => "Not deployed: another change took its place",
             CommitOutcome.Removed => "Not deployed: its preview was removed",
+            CommitOutcome.Replaced => "No longer runs: a user has deployed other files or images",
+            CommitOutcome.Hidden => string.Concat($"A stored variable hides the new value of {status.Variables}".Take(MaxDescriptionLength)),
             CommitOutcome.Failed or CommitOutcome.Unrecognized or _ =>
                 "The release failed. 'gantry source inspect' shows why",
         };

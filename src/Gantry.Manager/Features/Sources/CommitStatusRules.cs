@@ -13,8 +13,9 @@ internal static class CommitStatusRules
     {
         if (source is not { Reporting: { } reporting, Commit.Id: var commit })
             return null;
-        if (FindOutcome(state, source) is { } outcome && new CommitStatus(commit, outcome) != reporting.Posted)
-            return new(commit, outcome);
+        var current = ToStatus(source, FindOutcome(state, source));
+        if (current != reporting.Posted)
+            return current;
         return (reporting.PendingCommits ?? [])
             .Where(older => older != commit)
             .Select(older => new CommitStatus(older, GetOwnOutcome(state, source.Stack, older)))
@@ -40,8 +41,10 @@ internal static class CommitStatusRules
             )
             ?.Format(server: "");
 
-    /// <returns>Null if the posted status stays.</returns>
-    private static CommitOutcome? FindOutcome(Snapshot state, GitSource source)
+    private static CommitStatus ToStatus(GitSource source, CommitOutcome outcome) =>
+        new(source.Commit!.Id, outcome) { Variables = outcome == CommitOutcome.Hidden ? string.Join(", ", source.HiddenVariables!) : null };
+
+    private static CommitOutcome FindOutcome(Snapshot state, GitSource source)
     {
         if (source.Refusal is not null)
             return CommitOutcome.Refused;
@@ -57,9 +60,19 @@ internal static class CommitStatusRules
             "failed" => CommitOutcome.Failed,
             "outdated" => CommitOutcome.Pending,
             "deploying" when last?.Commit is not null => CommitOutcome.Pending,
-            // A new image or a change by hand says nothing about the commit.
-            _ => HasFinalStatus(source) ? null : GetOwnOutcome(state, source.Stack, source.Commit!.Id),
+            _ when source.HiddenVariables is not null && SourceStateReader.HasCommit(state, source) => CommitOutcome.Hidden,
+            _ => FindOutcomeAfterChange(state, source),
         };
+    }
+
+    private static CommitOutcome FindOutcomeAfterChange(Snapshot state, GitSource source)
+    {
+        var known = HasFinalStatus(source) ? source.Reporting!.Posted!.Outcome : GetOwnOutcome(state, source.Stack, source.Commit!.Id);
+        if (known is not (CommitOutcome.Deployed or CommitOutcome.Hidden))
+            return known;
+
+        // A new digest or another number of replicas says nothing about the commit.
+        return SourceStateReader.HasCommit(state, source) ? CommitOutcome.Deployed : CommitOutcome.Replaced;
     }
 
     private static bool HasFinalStatus(GitSource source) =>

@@ -1,3 +1,5 @@
+using Gantry.Model.Deployments;
+using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Stacks;
@@ -26,28 +28,25 @@ internal static class ImageReleaser
         var number = stack.Revision + 1;
         foreach (var (_, check) in released)
             tx.Put(check with { Tried = check.Digest, TriedRevision = number });
-        var pinned = revision
-            .Services.Select(spec => Pin(tx.State, stack, spec, released))
-            .Select(spec => SecretVersionSelector.KeepVersions(spec, tx.State.FindService(name, spec.Name)))
-            .ToList();
+        var (running, files) = (DeclaredStack.Read(tx.State, name), tx.State.FindRunningRevision(name)!);
+        var pinned = KeptServices.Add(tx.State, new StackSpec(name, [], files.Networks, files.Volumes), [.. running.Services.Select(service => Pin(service.FileSpec, released))]);
         var images = released.GroupBy(
             entry => entry.Service.Container.Image,
             entry => entry.Service.Name,
             (image, services) => $"{image} for {string.Join(", ", services)}"
         );
-        context.BeginRelease(
-            stack,
-            revision with
-            {
-                Number = number,
-                Services = pinned,
-                CreatedAt = context.Now,
-                CreatedBy = context.Actor.Name,
-                RollbackTo = null,
-            },
-            $"New image {string.Join("; ", images)}"
-        );
-        tx.AdvanceSource(stack);
+        var next = files with
+        {
+            Number = number,
+            Services = pinned.Services,
+            Networks = pinned.Networks,
+            Volumes = pinned.Volumes,
+            CreatedAt = context.Now,
+            CreatedBy = context.Actor.Name,
+            RollbackTo = null,
+            ChangedVariables = null,
+        };
+        context.BeginRelease(stack, StackAmendment.Mark(next, files, running), $"New image {string.Join("; ", images)}");
     }
 
     // Of images that have failed together, any may be the cause, and the others may not work without it.
@@ -66,23 +65,10 @@ internal static class ImageReleaser
         );
     }
 
-    private static ServiceSpec Pin(
-        Snapshot state,
-        Stack stack,
-        ServiceSpec spec,
-        List<(Service Service, ImageCheck Check)> released
-    )
-    {
-        if (released.Find(entry => IsUpdatedWith(spec, entry.Service)).Check is { } check)
-            return spec with { ImageByName = false, Container = spec.Container with { ImageDigest = check.Digest } };
-        var surviving = FailedReleaseQueries.FindSurvivingSpec(state, stack, spec)?.Container;
-        return surviving?.Image == spec.Container.Image
-            ? spec with
-            {
-                Container = spec.Container with { ImageDigest = surviving.ImageDigest },
-            }
+    private static ServiceSpec Pin(ServiceSpec spec, List<(Service Service, ImageCheck Check)> released) =>
+        released.Find(entry => IsUpdatedWith(spec, entry.Service)).Check is { } check
+            ? spec with { ImageByName = false, Container = spec.Container with { ImageDigest = check.Digest } }
             : spec;
-    }
 
     // A job with the same image that must complete first is the service's migration.
     private static bool IsUpdatedWith(ServiceSpec spec, Service follower) =>
@@ -94,10 +80,13 @@ internal static class ImageReleaser
             )
         );
 
-    // A new revision would undo what was changed by hand, and repeat the other changes of a release that has failed.
-    private static string? FindObstacle(Snapshot state, Stack stack, DateTimeOffset now) =>
-        SourcePoller.MustWait(state, stack.Name, now) ? "Another deployment was running."
-        : FailedReleaseQueries.HasUndoneFiles(state, stack) ? "The last release of the stack was rolled back."
-        : SourceStateReader.IsChangedByHand(state, stack) ? "A deploy would undo changes that were made by hand."
-        : null;
+    private static string? FindObstacle(Snapshot state, Stack stack, DateTimeOffset now)
+    {
+        if (SourcePoller.MustWait(state, stack.Name, now))
+            return "Another deployment was running.";
+        var isChosenByHand =
+            SourceStateReader.FindLastRelease(state, stack.Name) is { Kind: DeploymentTrigger.Rollback }
+            || state.GetServices(stack.Name).Any(service => service is { Overrides.Image: not null, FileSpec.ImageUpdate: not null });
+        return isChosenByHand ? "A deploy would undo changes that were made by hand." : null;
+    }
 }

@@ -1,3 +1,4 @@
+using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.Sources.Previews;
@@ -139,10 +140,23 @@ internal sealed class SourcePoller(
         DateTimeOffset now
     )
     {
+        var attempt = source.FindOpenAttempt() is { } open ? open with { Problem = Truncate(reason) } : null;
+        if (attempt?.RunningCommit == commit.Id)
+            return RefuseVariables(tx, source.WithCommit(commit) with { VariableAttempt = attempt }, now);
+
         var message =
             $"Commit {commit} was not deployed to stack {source.Stack}. See why with: gantry source inspect {source.Stack}";
         tx.AddEvent(new ClusterEvent(now, SourceEventType.Refused, message) { Stack = source.Stack });
-        source = source.WithCommit(commit) with { Refusal = new(Truncate(reason), now) };
+        source = source.WithCommit(commit) with { Refusal = new(Truncate(reason), now), VariableAttempt = attempt };
+        tx.Put(source);
+        return source;
+    }
+
+    // The commit still runs, with the values from before.
+    private static GitSource RefuseVariables(Transaction tx, GitSource source, DateTimeOffset now)
+    {
+        var message = $"The change of {string.Join(", ", source.VariableAttempt!.Names)} was not deployed to stack {source.Stack}. See why with: gantry source inspect {source.Stack}";
+        tx.AddEvent(new ClusterEvent(now, SourceEventType.Refused, message) { Stack = source.Stack });
         tx.Put(source);
         return source;
     }

@@ -39,6 +39,12 @@ internal static class SourceStateReader
         FindLastRelease(state, stack.Name) is { Kind: DeploymentTrigger.Rollback }
         || FailedReleaseQueries.HasChangedServices(state, stack);
 
+    /// <summary>Whether the services have the files and the images of the last commit that was accepted.</summary>
+    public static bool HasCommit(Snapshot state, GitSource source) =>
+        state.FindRunningRevision(source.Stack) is { DiffersFromFiles: false } running
+        && running.GetFilesRevision() == source.Revision
+        && state.GetServices(source.Stack).All(service => service is { Overrides.Image: null } or { OneOffOf: not null });
+
     /// <summary>Returns the last deploy or rollback of a stack; null if none is stored.</summary>
     public static Deployment? FindLastRelease(Snapshot state, string stack) =>
         state
@@ -65,36 +71,40 @@ internal static class SourceStateReader
                 "waiting",
                 $"Commit {source.Commit} waits until the stack runs, and its last deployment has ended."
             );
-        return source.Commit is null ? ("deploying", null) : ReadDeployed(state, source);
+        if (source.Commit is null)
+            return ("deploying", null);
+        var (name, problem) = ReadDeployed(state, source);
+        return (name, source.VariableAttempt?.Problem ?? problem);
     }
 
     private static (string State, string? Problem) ReadRelease(Snapshot state, GitSource source, Stack stack)
     {
-        var held = ("held", $"The stack was changed by hand. To undo that: gantry source sync {stack.Name}");
-        if (stack.Revision != source.Revision)
-            return held;
-        var last = FindLastRelease(state, stack.Name);
-        if (last is { State: DeploymentState.Running })
+        var newest = state.FindNewestRevision(stack.Name);
+        var isNewest = newest?.GetFilesRevision() == source.Revision;
+        if (isNewest && FindLastRelease(state, stack.Name) is { State: DeploymentState.Running })
             return ("deploying", null);
-        if (last is { State: DeploymentState.Failed } && !RunsCommitDespite(state, stack, last))
-            return ("failed", last.Reason);
-        if (IsChangedByHand(state, stack))
-            return held;
-        return SourceConditions.FindOutdatedBuild(state, source) is { } build
-            ? ("outdated", $"{build.Message}\n{build.Fix}")
-            : ("current", null);
+
+        // A change of a variable, for example, neither mends a failed commit nor spoils one that runs.
+        if ((isNewest || newest?.FilesOf is not null) && FindFailure(state, source) is { } failed)
+            return ("failed", failed.Reason);
+        if (!HasCommit(state, source) || IsChangedByHand(state, stack))
+            return ("held", $"The stack was changed by hand. To undo that: gantry source sync {stack.Name}");
+        if (SourceConditions.FindOutdatedBuild(state, source) is { } build)
+            return ("outdated", $"{build.Message}\n{build.Fix}");
+        return SourceConditions.FindHiddenVariables(source) is { } hidden ? ("held", $"{hidden.Message} {hidden.Fix}") : ("current", null);
     }
 
-    // Either only a newer image was rolled back, or the release had no rollback and has recovered.
-    private static bool RunsCommitDespite(Snapshot state, Stack stack, Deployment failed)
+    /// <returns>The failed release of the commit; null if there is none, or it had no rollback and has recovered.</returns>
+    private static Deployment? FindFailure(Snapshot state, GitSource source)
     {
-        var services = state
-            .GetServices(stack.Name)
-            .Where(service => service is { IsRemoved: false, OneOffOf: null })
-            .ToList();
-        if (stack.Release?.Failure is not null || services.Exists(service => service.Rollback is not null))
-            return failed.Commit is null && !FailedReleaseQueries.HasUndoneFiles(state, stack);
-        return stack.AppliedRevision == stack.Revision
-            && services.TrueForAll(service => SourceConditions.HasRecovered(state, service));
+        var releases = state.GetDeployments(source.Stack).Where(d => d is { Service: null, Kind: DeploymentTrigger.Deploy }).ToList();
+
+        // The release that has interrupted that of the commit decides for both.
+        var own = releases.FindLast(d => d.ToRevision == source.Revision);
+        var deciding = releases.SkipWhile(d => d != own).FirstOrDefault(d => d.State != DeploymentState.Superseded);
+        if (deciding is not { State: DeploymentState.Failed })
+            return null;
+        var services = state.GetServices(source.Stack).Where(service => service is { IsRemoved: false, OneOffOf: null });
+        return HasCommit(state, source) && services.All(service => SourceConditions.HasRecovered(state, service)) ? null : deciding;
     }
 }

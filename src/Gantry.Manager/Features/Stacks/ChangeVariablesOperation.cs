@@ -34,7 +34,7 @@ internal sealed partial class ChangeVariablesOperation(
             var import = DotenvImport.Parse(".env", text);
             if (import.Problems is [_, ..])
                 return executor.Refuse(StackChangeOutcome.Rejected.FromProblems([.. import.Problems]), call);
-            change = change with { Set = Apply(new(change.Set), import.Variables) };
+            change = change with { Set = VariableChanges.Apply(new(change.Set), import.Variables) };
         }
 
         var state = executor.State;
@@ -47,7 +47,7 @@ internal sealed partial class ChangeVariablesOperation(
         var before = cipher.OpenVariables(state, change.ForPreviews ? StackPreview.GetEnvironmentName(name) : name);
         return report with
         {
-            Warnings = [.. report.Warnings, .. OldValueFinder.FindWarnings(before, Apply(change, before))],
+            Warnings = [.. report.Warnings, .. OldValueFinder.FindWarnings(before, VariableChanges.Apply(change, before))],
         };
     }
 
@@ -61,10 +61,10 @@ internal sealed partial class ChangeVariablesOperation(
             );
 
         var before = cipher.OpenVariables(state, StackPreview.GetEnvironmentName(name));
-        if ((Validate(change, before) ?? ValidateSize(Apply(change, before))) is { } problem)
+        if ((Validate(change, [.. before.Keys]) ?? ValidateSize(VariableChanges.Apply(change, before))) is { } problem)
             return new StackChangeOutcome.Rejected(problem);
 
-        context.StoreVariables(cipher, name, Apply(change, before), forPreviews: true);
+        context.StoreVariables(cipher, name, VariableChanges.Apply(change, before), forPreviews: true);
         context.RereadPreviews(name);
         return new StackChangeOutcome.Unchanged(name);
     }
@@ -78,43 +78,29 @@ internal sealed partial class ChangeVariablesOperation(
     )
     {
         var state = executor.State;
-        var before = cipher.OpenVariables(state, name);
-        if ((StackAdmissionChecks.ValidateName(name) ?? Validate(change, before)) is { } invalid)
+        var before = cipher.OpenAppliedVariables(state, name);
+        if ((StackAdmissionChecks.ValidateName(name) ?? Validate(change, [.. before.Keys, .. state.GetEnvironment(name).NotApplied ?? []])) is { } invalid)
             return executor.Refuse(new StackChangeOutcome.Rejected(invalid), call);
 
-        var edit = new Edit(name, change, state, Apply(change, before));
-        var bundle =
-            state.FindStack(name) is { IsRemoved: false } && state.FindNewestRevision(name) is { } revision
-                ? cipher.OpenBundle(revision)
-                : null;
-        if ((ValidateSize(edit.After) ?? FindProblem(edit, bundle, before)) is { } problem)
+        var revision = state.FindRunningRevision(name);
+        var bundle = revision is null ? null : cipher.OpenBundle(revision);
+        var after = VariableChanges.Apply(change, before);
+        if ((ValidateSize(after) ?? FindProblem(state.FindStack(name), bundle, before, after)) is { } problem)
             return executor.Refuse(new StackChangeOutcome.Rejected(problem), call);
-        if (bundle is null)
-            return await StoreOnlyAsync(
-                edit,
-                $"Stack {name} is not deployed yet. Its first deploy will use the variables.",
-                call,
-                ct
-            );
+        if (revision is null)
+            return await executor.RunAsync(context => StoreForFirstDeploy(context, name, change), call, ct);
 
-        var request = new DeployRequest(bundle, Message: $"Change of {FormatNames(change)}") { KeepsFiles = true };
-        var extension = CreateExtension(edit);
-        if (!state.FindStack(name)!.IsStopped)
-            return WithBuildNote(
-                WithFallbackNote(await deploy.RunAsync(name, request, condition, call, extension, ct), change, bundle),
-                edit
-            );
+        var request = new DeployRequest(bundle!, Message: $"Change of {FormatNames(change)}") { KeepsFiles = true };
+        var report = await deploy.RunAsync(name, new DeployInput(request, new DeployCause.VariableChange(revision, change)), condition, call, ct);
+        return WithFallbackNote(report, change, bundle!);
+    }
 
-        // The caller must be allowed to deploy the result, although a later deploy does that.
-        var check = await deploy.RunAsync(name, request, condition, call with { IsDryRun = true }, extension, ct);
-        return check.Outcome.IsRefusal
-            ? executor.Refuse(check.Outcome, call)
-            : await StoreOnlyAsync(
-                edit,
-                $"Stack {name} is stopped. Its next deploy will use the variables, but 'start' will not.",
-                call,
-                ct
-            );
+    private StackChangeOutcome StoreForFirstDeploy(ChangeContext context, string name, ChangeVariablesRequest change)
+    {
+        if (context.Tx.State.FindRunningRevision(name) is not null)
+            return new StackChangeOutcome.Conflict($"Stack '{name}' was deployed meanwhile. Try again.");
+        VariableChanges.Store(context, cipher, name, change);
+        return new StackChangeOutcome.Unchanged(name, $"Stack {name} is not deployed yet. Its first deploy will use the variables.");
     }
 
     private static StackChangeReport WithFallbackNote(
@@ -135,104 +121,6 @@ internal sealed partial class ChangeVariablesOperation(
         return report with { Outcome = report.Outcome.WithWarnings([new("local_variable", [note])]) };
     }
 
-    private StackChangeReport WithBuildNote(StackChangeReport report, Edit edit)
-    {
-        if (report.Outcome.IsRefusal || ListOutdatedBuilds(edit, executor.State) is not [_, ..] services)
-            return report;
-
-        var remedy = executor.State.FindByName<GitSource>(edit.Stack) switch
-        {
-            null => "Build it again with 'gantry up' in the project's folder.",
-            { IsPaused: true } => $"Build it again with: gantry source sync {edit.Stack}",
-            _ => $"The cluster builds it again now. See: gantry source inspect {edit.Stack}",
-        };
-        return report with
-        {
-            Warnings =
-            [
-                .. report.Warnings,
-                $"The image of {string.Join(", ", services)} still has the old values. {remedy}",
-            ],
-        };
-    }
-
-    /// <summary>Lists the services whose built image stays, although the variables have changed their <c>build</c> section.</summary>
-    private static List<string> ListOutdatedBuilds(Edit edit, Snapshot after) =>
-        [
-            .. from next in after.FindNewestRevision(edit.Stack)?.Services ?? []
-            join last in edit.Base.FindNewestRevision(edit.Stack)!.Services on next.Name equals last.Name
-            where
-                next is { Build: not null, Container.BuiltImage: not null }
-                && last.Build is not null
-                && !PreDeployJob.Matches(next)
-            where JsonWithoutDefaults.Write(next.Build) != JsonWithoutDefaults.Write(last.Build)
-            select next.Name,
-        ];
-
-    private DeployExtension CreateExtension(Edit edit) =>
-        new()
-        {
-            // A value that the last deploy took from its shell must not hide the one that is set now.
-            ChangeBundle = files =>
-                files with
-                {
-                    StoredVariables = edit.After.Count == 0 ? null : edit.After,
-                    OverridingVariables = files.OverridingVariables?.Except(edit.Change.Set?.Keys ?? []).ToList(),
-                },
-            BeforeCommit = context => FindConflict(edit, context.Tx.State),
-            AfterCommit = (context, _) =>
-            {
-                context.StoreVariables(cipher, edit.Stack, edit.After);
-                var before = edit.Base.FindStack(edit.Stack)!;
-                context.Tx.AdvanceSource(before);
-                if (
-                    ListOutdatedBuilds(edit, context.Tx.State) is [_, ..]
-                    && context.Tx.State.FindByName<GitSource>(edit.Stack) is { } source
-                )
-                    context.Tx.Put(source.RequestReread(context.Now));
-
-                // Unlike a deploy, a change of variables starts no service that a user has stopped.
-                if (before.StoppedServices is [_, ..] stopped)
-                    context.Tx.Put(context.Tx.State.FindStack(edit.Stack)! with { StoppedServices = stopped });
-            },
-        };
-
-    private ValueTask<StackChangeReport> StoreOnlyAsync(
-        Edit edit,
-        string note,
-        RequestContext call,
-        CancellationToken ct
-    ) =>
-        executor.RunAsync(
-            context =>
-            {
-                if (FindConflict(edit, context.Tx.State) is { } conflict)
-                    return conflict;
-                context.StoreVariables(cipher, edit.Stack, edit.After);
-                return new StackChangeOutcome.Unchanged(edit.Stack, note);
-            },
-            call,
-            ct
-        );
-
-    private static Dictionary<string, string> Apply(
-        ChangeVariablesRequest change,
-        IReadOnlyDictionary<string, string> before
-    ) =>
-        (change.Set ?? before)
-            .UnionBy(before, variable => variable.Key)
-            .ExceptBy(change.Remove ?? [], variable => variable.Key)
-            .ToDictionary();
-
-    private static StackChangeOutcome.Conflict? FindConflict(Edit edit, Snapshot now)
-    {
-        var name = edit.Stack;
-        var isSame =
-            now.GetEnvironment(name).Version == edit.Base.GetEnvironment(name).Version
-            && now.FindStack(name)?.Revision == edit.Base.FindStack(name)?.Revision;
-        return isSame ? null : new($"Stack '{name}' or its variables were changed meanwhile. Try again.");
-    }
-
     private static string? ValidateSize(Dictionary<string, string> variables) =>
         variables.Sum(variable => variable.Key.Length + variable.Value.Length) > MaxTotalLength
             ? $"The variables of a stack may have {MaxTotalLength >> 10} kB together. Store large values as secrets or configs."
@@ -240,12 +128,12 @@ internal sealed partial class ChangeVariablesOperation(
 
     private static string FormatNames(ChangeVariablesRequest change)
     {
-        List<string> names = [.. change.Set?.Keys ?? [], .. change.Remove ?? []];
+        var names = VariableChanges.ListNames(change);
         return names.Count <= 5 ? string.Join(", ", names) : $"{names.Count} variables";
     }
 
     // A message never quotes an invalid name, which is often a misplaced value.
-    private static string? Validate(ChangeVariablesRequest change, Dictionary<string, string> stored)
+    private static string? Validate(ChangeVariablesRequest change, HashSet<string> stored)
     {
         var set = change.Set ?? ReadOnlyDictionary<string, string>.Empty;
         if (set.Count == 0 && change.Remove is null or [])
@@ -256,18 +144,16 @@ internal sealed partial class ChangeVariablesOperation(
             return $"{local} cannot be stored, because it says how a client reads the files. Keep it in .env or in the shell.";
         if (set.FirstOrDefault(variable => variable.Value?.Contains('\0') is not false).Key is { } invalid)
             return $"The value of {invalid} must be a text without a null character.";
-        return change.Remove?.FirstOrDefault(name => !stored.ContainsKey(name)) is { } unknown
+        return change.Remove?.FirstOrDefault(name => !stored.Contains(name)) is { } unknown
             ? $"Variable {unknown} is not stored. List the stored ones with 'gantry env ls'."
             : null;
     }
 
-    /// <param name="bundle">The files of the newest revision; null if the stack is not deployed.</param>
-    private static string? FindProblem(Edit edit, Bundle? bundle, Dictionary<string, string> before)
-    {
-        if (bundle is null)
-            return null;
-        var stack = edit.Base.FindStack(edit.Stack)!;
-        var changed = StoredVariableExtensions.ListDifferences(before, edit.After);
+    /// <param name="bundle">The files of the running revision; null if the stack is not deployed.</param>
+    private static string? FindProblem(Stack? stack, Bundle? bundle, Dictionary<string, string> before, Dictionary<string, string> after) {
+if (stack is null || bundle is null)
+ return null;
+        var changed = StoredVariableExtensions.ListDifferences(before, after);
         if (stack.Origin.IsGenerated)
             return $"Stack '{stack.Name}' has no compose file. Change its environment with 'gantry service update --env-add'.";
         foreach (
@@ -275,7 +161,7 @@ internal sealed partial class ChangeVariablesOperation(
                 ?? ReadOnlyDictionary<string, IReadOnlyList<string>>.Empty
         )
         {
-            if (!edit.After.ContainsKey(derived) && references.Intersect(changed).FirstOrDefault() is { } used)
+            if (!after.ContainsKey(derived) && references.Intersect(changed).FirstOrDefault() is { } used)
                 return $"{derived} is made from {used} in the project's .env, which the cluster does not have, so it would keep its old value. Set {derived} in the same command, or build it in the compose file instead.";
         }
 
@@ -285,12 +171,4 @@ internal sealed partial class ChangeVariablesOperation(
     [GeneratedRegex(@"\A[A-Za-z_][A-Za-z0-9_.-]{0,127}\z")]
     private static partial Regex NameRegex();
 
-    /// <param name="Base">The state that the change was checked against.</param>
-    /// <param name="After">All variables with the change applied.</param>
-    private sealed record Edit(
-        string Stack,
-        ChangeVariablesRequest Change,
-        Snapshot Base,
-        Dictionary<string, string> After
-    );
-}
+    }

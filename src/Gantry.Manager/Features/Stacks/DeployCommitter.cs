@@ -1,3 +1,5 @@
+using Gantry.Model.Api;
+using Gantry.Wire;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
@@ -23,27 +25,80 @@ internal sealed class DeployCommitter(
     IEnumerable<IStackDeployHook> hooks
 )
 {
+    /// <summary>Whether another revision runs than the one that a change was made from, or that has other files now.</summary>
+    public static bool IsReplaced(Snapshot state, StackRevision read) =>
+        state.FindRunningRevision(read.Stack) is not { } running || running.Number != read.Number || !running.Bundle.SequenceEqual(read.Bundle);
+
     /// <summary>
     /// Applies the deploy to a transaction. Pure: the same context and request give the same changes.
     /// </summary>
+    public StackChangeOutcome Apply(ChangeContext context, ResolvedDeploy deploy)
+    {
+        var (state, request, name) = (context.Tx.State, deploy.Prepared, deploy.Prepared.Stack.Name);
+        if (request.Cause is DeployCause.Amendment amendment && IsReplaced(state, amendment.Base))
+            return new StackChangeOutcome.Conflict($"Stack '{name}' was deployed meanwhile. Try again.");
+        switch (request.Cause)
+        {
+            case DeployCause.Redeploy when state.FindStack(name)!.IsStopped:
+                return new StackChangeOutcome.Rejected($"Stack '{name}' is stopped. Start it with 'gantry stack start {name}', and then redeploy it.");
+            case DeployCause.VariableChange change:
+                return ChangeVariables(context, deploy, change);
+            default:
+                return Apply(context, request);
+        }
+    }
+
+    private StackChangeOutcome ChangeVariables(ChangeContext context, ResolvedDeploy deploy, DeployCause.VariableChange cause)
+    {
+        var (state, name) = (context.Tx.State, cause.Base.Stack);
+        var outcome = Apply(context, deploy.Prepared);
+        if (outcome.IsRefusal)
+            return outcome;
+
+        var builds = string.Join(", ", deploy.Prepared.Amendment!.ListOutdatedBuilds(DeclaredStack.Read(state, name)));
+        var isStopped = state.FindStack(name)!.IsStopped;
+        var isBuiltHere = builds != "" && !isStopped && VariableChanges.FindBuilder(state, cause.Base) is not null;
+        if (isBuiltHere && deploy.Call.IsDryRun)
+            outcome = outcome.WithWarnings([new(WarningGroup.Status, [$"The cluster builds {builds} first, and then releases its last commit with the new values."])]);
+        else if (isStopped || builds != "")
+        {
+            // The deploy was only tried, because the caller must be allowed to make it.
+            context.Tx.Reset();
+            VariableChanges.Store(context, cipher, name, cause.Change);
+            return isBuiltHere ? VariableChanges.RequestBuild(context, cause, deploy.Call.AcceptedDangers) : ReportStored(name, isStopped, builds);
+        }
+
+        VariableChanges.Store(context, cipher, name, cause.Change);
+        return outcome;
+    }
+
+    private static StackChangeOutcome.Unchanged ReportStored(string name, bool isStopped, string builds) =>
+        new(
+            name,
+            isStopped
+                ? $"Stack {name} is stopped. Its next deploy will use the variables, but 'start' will not."
+                : $"Nothing was deployed, because the image of {builds} must be built with the new values. Run 'gantry up' in the project's folder, or 'gantry source sync {name}' for a repository."
+        );
+
     public StackChangeOutcome Apply(ChangeContext context, PreparedStackDeployment request)
     {
         var tx = context.Tx;
+
         // The versions come first: the pinner looks for a running container with the very same spec.
-        var versioned = SecretVersionSelector.SelectVersions(tx.State, request.Stack, request.Secrets);
+        var versioned = SecretVersionSelector.SelectVersions(tx.State, request.Stack, request.Secrets, isAmendment: request.Amendment is not null);
         var spec = ImageDigestPinner.Pin(tx.State, request with { Stack = versioned });
         if (request.Run is not null)
             return CheckAdmission(tx.State, spec, request)
                 ?? FileCommandStarter.Start(context, spec, request, () => StoreDependencies(context, spec, request));
 
         var before = DeclaredStack.Read(tx.State, spec.Name);
-        var kept = new KeptServices(before, spec, request.IsPartial);
-        if (kept.FindProblem() is { } problem)
-            return new StackChangeOutcome.Rejected(problem);
-        spec = kept.Merge();
-        request = request with { KeptServices = kept.Names, Notes = [kept.Describe(), .. request.Notes] };
+        var whole = AddRunningServices(before, request with { Stack = spec });
+        if (whole.IsRefused)
+            return whole.Refusal;
+        (request, spec) = (whole.Value, whole.Value.Stack);
         if (CheckAdmission(tx.State, spec, request) is { } rejected)
             return rejected;
+
         var outcome = Store(context, spec, request);
         FileRules.StoreGivenUpVolumes(tx, spec);
         var after = DeclaredStack.Read(tx.State, spec.Name);
@@ -62,6 +117,24 @@ internal sealed class DeployCommitter(
         ]);
     }
 
+    private static DeployStepResult<PreparedStackDeployment> AddRunningServices(DeclaredStack before, PreparedStackDeployment request)
+    {
+        if (request.Amendment is not { } amendment)
+        {
+            var kept = new KeptServices(before, request.Stack, request.IsPartial);
+            if (kept.FindProblem() is { } problem)
+                return new StackChangeOutcome.Rejected(problem);
+            return request with { Stack = kept.Merge(), KeptServices = kept.Names, Notes = [kept.Describe(), .. request.Notes] };
+        }
+
+        // A running service may have privileges that the files, which were checked, do not give it.
+        var spec = amendment.Apply(before, request.Stack);
+        var known = request.Stack.Services.Concat(before.Services.Select(service => service.FileSpec)).Select(CanonicalJson.ComputeHash);
+        if (spec.Services.ExceptBy(known, CanonicalJson.ComputeHash).ToList() is [_, ..] mixed && request.Caller.CheckDeploy(before.State, spec with { Services = mixed }) is { } forbidden)
+            return forbidden;
+        return request with { Stack = spec, KeptServices = amendment.ListKept(spec) };
+    }
+
     private StackChangeOutcome Store(ChangeContext context, StackSpec spec, PreparedStackDeployment request)
     {
         var tx = context.Tx;
@@ -77,61 +150,17 @@ internal sealed class DeployCommitter(
         // Check secrets separately: comparing services misses their labels and the secrets that only the ingress reads.
         var hasNewSecrets = SecretVersionSelector.Put(context, spec.Name, request.Secrets);
         SecretVersionSelector.MarkStored(tx, spec);
-        if (
-            !hasNewSecrets
-            && stack is { Failure: null }
-            && UnchangedDeployDetector.IsSame(tx.State, stack, request with { Stack = spec })
-        )
+        if (!hasNewSecrets && stack is { Failure: null } && UnchangedDeployDetector.IsSame(tx.State, stack, request))
         {
             AllowMore(tx, stack, next);
-            return HandleUnchangedStack(context, stack);
+            if (request.HasNewFiles)
+                tx.Put(tx.State.FindRunningRevision(stack.Name)! with { Bundle = request.Bundle });
+            return UnchangedDeployReporter.Report(context, stack, request.Cause);
         }
 
-        var claims = StackResourceClaimCollector.Collect(spec);
-        var granted = StackHostPrivilegeDetector.GetGrantedPrivileges(tx.State, spec);
-        var revision = new StackRevision(
-            spec.Name,
-            next.Revision + 1,
-            request.Bundle,
-            spec.Services,
-            spec.Networks,
-            spec.Volumes,
-            context.Now,
-            context.Actor.Name,
-            request.Prune
-        )
-        {
-            IsRetentionApproved = request.ApprovesRetention(tx.State),
-            KeptServices = request.KeptServices is [] ? null : request.KeptServices,
-            IsPartial = request.IsPartial,
-        };
-        var deployment = context.BeginRelease(
-            next with
-            {
-                Origin = request.Origin,
-                Labels = request.Labels ?? next.Labels,
-                Claims = claims,
-                GrantedAccess = granted,
-                IsStopped = false,
-                IsDown = false,
-                StoppedServices =
-                [
-                    .. request.KeptServices.Where(name => next.Stops(name) && (request.IsPartial || !next.IsStopped)),
-                ],
-                IsRemoved = false,
-                RemovesVolumes = false,
-            },
-            revision,
-            request.Message
-        );
-        var replaced = spec
-            .Services.ExceptBy(request.KeptServices, next => next.Name)
-            .SelectMany(next =>
-                tx.State.FindService(spec.Name, next.Name) is { IsRemoved: false } service
-                    ? ServiceOverrideFormatter.DescribeDiscarded(service, next)
-                    : []
-            )
-            .ToList();
+        var revision = CreateRevision(context, next.Revision + 1, request);
+        var deployment = context.BeginRelease(WithRequest(tx.State, next, request), revision, request.Message);
+        var replaced = revision.IsAmendment ? [] : ListReplacedOverrides(tx.State, request);
         if (replaced.Count > 0)
             tx.Put(deployment with { ReplacedOverrides = replaced });
         return new StackChangeOutcome.DeploymentStarted(spec.Name, deployment.Id)
@@ -140,6 +169,58 @@ internal sealed class DeployCommitter(
             IsStrict = request.IsStrict,
         }.WithWarnings([new("replaced_override", replaced)]);
     }
+
+    private static StackRevision CreateRevision(ChangeContext context, int number, PreparedStackDeployment request)
+    {
+        var (state, spec) = (context.Tx.State, request.Stack);
+        var revision = new StackRevision(spec.Name, number, request.Bundle, spec.Services, spec.Networks, spec.Volumes, context.Now, context.Actor.Name, request.Prune)
+        {
+            IsRetentionApproved = request.ApprovesRetention(state),
+            KeptServices = request.KeptServices is [] ? null : request.KeptServices,
+            IsPartial = request.IsPartial,
+            FilesOf = (request.Cause as DeployCause.Commit)?.RunsIn,
+            ChangedVariables = request.Cause switch
+            {
+                DeployCause.VariableChange(_, var change) => VariableChanges.ListNames(change),
+                DeployCause.Commit { Variables: [_, ..] names } => names,
+                _ => null,
+            },
+        };
+        return request.Amendment is { } amendment ? StackAmendment.Mark(revision, amendment.Cause.Base, DeclaredStack.Read(state, spec.Name)) : revision;
+    }
+
+    private static Stack WithRequest(Snapshot state, Stack stack, PreparedStackDeployment request)
+    {
+        var spec = request.Stack;
+        var next = stack with
+        {
+            Origin = request.Origin,
+            Labels = request.Labels ?? stack.Labels,
+            Claims = StackResourceClaimCollector.Collect(spec),
+            GrantedAccess = StackHostPrivilegeDetector.GetGrantedPrivileges(state, spec),
+        };
+
+        // Unlike new files, an amendment starts nothing that a user has stopped.
+        if (request.Amendment is not null)
+            return stack.IsDown ? next with { Claims = StackResourceClaimCollector.CollectWithoutEndpoints(spec) } : next;
+        return next with
+        {
+            IsStopped = false,
+            IsDown = false,
+            StoppedServices = [.. request.KeptServices.Where(name => stack.Stops(name) && (request.IsPartial || !stack.IsStopped))],
+            IsRemoved = false,
+            RemovesVolumes = false,
+        };
+    }
+
+    private static List<string> ListReplacedOverrides(Snapshot state, PreparedStackDeployment request) =>
+        [
+            .. from next in request.Stack.Services.ExceptBy(request.KeptServices, next => next.Name)
+            let service = state.FindService(request.Stack.Name, next.Name)
+            where service is { IsRemoved: false }
+            from replaced in ServiceOverrideFormatter.DescribeDiscarded(service, next)
+            select replaced,
+        ];
 
     private void StoreDependencies(ChangeContext context, StackSpec spec, PreparedStackDeployment request)
     {
@@ -205,58 +286,5 @@ internal sealed class DeployCommitter(
             || stack.PlainNetworks?.Except(next.PlainNetworks ?? []).Any() is true
         )
             tx.Put(next);
-    }
-
-    // A user who deploys wants to know whether the stack runs: report the last failure, and wait for a deployment in
-    // progress.
-    private static StackChangeOutcome HandleUnchangedStack(ChangeContext context, Stack stack)
-    {
-        var newest = context.FindLatestDeployment(stack.Name, service: null);
-        if (newest is { State: DeploymentState.Running })
-            return context.ReportUnchanged(
-                stack.Name,
-                service: null,
-                $"{stack.Name} is already up to date; its last deployment is still in progress."
-            );
-        var state = context.Tx.State;
-        var conditions = state
-            .GetServices(stack.Name)
-            .SelectMany(service => ServiceConditions.Derive(state, service))
-            .Where(ServiceConditions.IsDegrading)
-            .ToList();
-        var problem = DescribeProblem(newest, conditions);
-        if (problem is null)
-            return new StackChangeOutcome.Unchanged(stack.Name)
-            {
-                Warnings = conditions.ConvertAll(condition =>
-                    $"{condition.Subject} is degraded: {condition.Message} {condition.Fix}"
-                ),
-            };
-
-        // Retry services that were given up: the cause may have been outside the file.
-        foreach (var service in context.Tx.State.GetServices(stack.Name).ToList())
-            context.Tx.Put(service with { HaltedRevision = null, HaltReason = null, UpdatedAt = context.Now });
-
-        var deployment = context.Begin(DeploymentTrigger.Deploy, stack.Name, null, stack.Revision, stack.Revision);
-        context.RecordEvent(
-            EventType.StackDeployed,
-            $"{context.Actor} deployed revision {stack.Revision} of stack {stack.Name} again.",
-            stack.Name
-        );
-        return new StackChangeOutcome.DeploymentStarted(stack.Name, deployment.Id)
-        {
-            Warnings = [$"{stack.Name} has not changed since {problem}"],
-        };
-    }
-
-    private static string? DescribeProblem(Deployment? newest, List<Condition> conditions)
-    {
-        if (newest is { State: DeploymentState.Failed })
-            return $"its last deployment, which failed: {newest.Reason}";
-        var degraded = conditions.Find(condition =>
-            condition.Type is ConditionType.ServiceDegraded or ConditionType.CrashLoop
-            && condition.Reason != ConditionReason.NodeIsolated
-        );
-        return degraded is null ? null : $"its last deployment, but {degraded.Subject} is degraded: {degraded.Message}";
     }
 }

@@ -1,3 +1,4 @@
+using Gantry.Wire;
 using Gantry.Compose.Projects;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
@@ -16,45 +17,65 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
 {
     private const int MaxMessageLength = 1_000;
 
-    public DeployStepResult<ParsedDeploy> Read(string name, DeployRequest request, DeployExtension extension)
+    public DeployStepResult<ParsedDeploy> Read(string name, DeployInput input)
     {
-        var state = store.Current;
-        var problem = StackAdmissionChecks.ValidateName(name)
-            ?? ValidateRequest(request)
-            ?? ValidateSelection(state, name, request);
+        var (state, (request, cause)) = (store.Current, input);
+        var deployed = (cause as DeployCause.Amendment)?.Base ?? (request.KeepsFiles ? state.FindNewestRevision(name) : null);
+        var problem = StackAdmissionChecks.ValidateName(name) ?? ValidateRequest(request) ?? ValidateSelection(deployed, request);
         if (problem is not null)
             return new StackChangeOutcome.Rejected(problem);
 
-        var last = OpenLastBundle(state, name);
-        var deployed = request.KeepsFiles ? state.FindNewestRevision(name) : null;
+        var last = deployed is null ? OpenLastBundle(state, name) : cipher.OpenBundle(deployed);
         if (deployed is not null)
-            request = request with
-            {
-                Bundle = MergeBundles(request.Bundle, last ?? cipher.OpenBundle(deployed)),
-                Prune = request.Prune && deployed.Prune,
-            };
+            request = request with { Bundle = MergeBundles(request.Bundle, last!), Prune = request.Prune && deployed.Prune };
+        request = request with { Bundle = WithStoredVariables(state, name, request.Bundle, cause) };
 
-        request = request with { Bundle = WithStoredVariables(state, name, request.Bundle, extension.ChangeBundle) };
-        var outcome = UploadedComposeReader.Read(name, request.Bundle);
+        var outcome = Parse(state, name, request);
         if (outcome is ComposeReadOutcome.Invalid invalid)
             return new StackChangeOutcome.InvalidCompose(invalid.Problems);
-
         var compose = (ComposeReadOutcome.ParsedCompose)outcome;
-        var stack = addresses.Normalize(FileCommandStarter.Narrow(compose.Stack, request)) with { Name = name };
-        if (FindPreviewProblems(state, stack, compose) is [_, ..] problems)
+        if (FindPreviewProblems(state, compose.Stack, compose) is [_, ..] problems)
             return StackChangeOutcome.Rejected.FromProblems(problems);
 
         var parsed = new ParsedDeploy(
-            deployed is null ? request : UploadedImageSelector.WithoutOutdatedImages(state, stack, request),
-            compose with
-            {
-                Stack = ConfineIfPreview(state, stack, request.Bundle),
-            },
+            deployed is null ? request : UploadedImageSelector.WithoutOutdatedImages(state, compose.Stack, request, deployed),
+            compose,
             deployed,
             state.GetEnvironment(name).Version
-        );
-        parsed = CompareWithLastFiles(state, parsed, last, extension.IsCommit);
-        return extension.IsImport ? parsed : ApplyDefaults(state, parsed);
+        )
+        {
+            Cause = cause,
+            HasNewFiles = HasNewFiles(request, cause, last),
+        };
+        return Complete(state, CompareWithLastFiles(state, parsed, last), last);
+    }
+
+    private ComposeReadOutcome Parse(Snapshot state, string name, DeployRequest request)
+    {
+        var outcome = UploadedComposeReader.Read(name, request.Bundle);
+        if (outcome is not ComposeReadOutcome.ParsedCompose compose)
+            return outcome;
+        var stack = addresses.Normalize(FileCommandStarter.Narrow(compose.Stack, request)) with { Name = name };
+        return compose with { Stack = ConfineIfPreview(state, stack, request.Bundle) };
+    }
+
+    private static bool HasNewFiles(DeployRequest request, DeployCause cause, Bundle? last) =>
+        last is not null
+        && (request.KeepsFiles || cause is DeployCause.Commit)
+        && JsonWithoutDefaults.Write(request.Bundle with { RegistryLogins = [] }) != JsonWithoutDefaults.Write(last);
+
+    private DeployStepResult<ParsedDeploy> Complete(Snapshot state, ParsedDeploy parsed, Bundle? last)
+    {
+        var result = parsed.Cause is DeployCause.Import ? parsed : ApplyDefaults(state, parsed);
+
+        // A generated file describes the service as it runs, so it can replace it.
+        if (result.IsRefused || parsed.Cause is not DeployCause.Amendment cause || parsed.Request.Origin.IsGenerated)
+            return result;
+        var after = result.Value.Compose.Stack;
+        var before = Parse(state, after.Name, new DeployRequest(last!)) is ComposeReadOutcome.ParsedCompose read
+            ? new EndpointDefaults(state, read.Stack).Apply()
+            : after with { Services = [] };
+        return result.Value with { Amendment = new StackAmendment(cause, before, after) };
     }
 
     private static StackSpec ConfineIfPreview(Snapshot state, StackSpec stack, Bundle bundle) =>
@@ -76,12 +97,12 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
     }
 
     /// <summary>Adds the variables and the changes from the web UI that a deploy would lose.</summary>
-    private static ParsedDeploy CompareWithLastFiles(Snapshot state, ParsedDeploy parsed, Bundle? last, bool isCommit)
+    private static ParsedDeploy CompareWithLastFiles(Snapshot state, ParsedDeploy parsed, Bundle? last)
     {
         var (request, stack) = (parsed.Request, parsed.Compose.Stack);
         var (edits, warning) = FileEditRules.Apply(state, stack, last, request);
         var followsCommit =
-            isCommit && state.FindByName<GitSource>(stack.Name)?.Revision == state.FindStack(stack.Name)?.Revision;
+            parsed.Cause is DeployCause.Commit && state.FindByName<GitSource>(stack.Name)?.Revision == state.FindNewestRevision(stack.Name)?.GetFilesRevision();
         var loss =
             request.KeepsFiles || last is null || followsCommit
                 ? null
@@ -102,11 +123,20 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
             ? cipher.OpenBundle(newest)
             : null;
 
-    private Bundle WithStoredVariables(Snapshot state, string stack, Bundle bundle, Func<Bundle, Bundle>? changeBundle)
+    private Bundle WithStoredVariables(Snapshot state, string stack, Bundle bundle, DeployCause cause)
     {
-        bundle = bundle with { StoredVariables = cipher.OpenVariables(state, stack) };
-        bundle = changeBundle?.Invoke(bundle) ?? bundle;
-        var variables = cipher.AddPreviewVariables(state, state.FindStack(stack)?.Preview, bundle.StoredVariables);
+        var own = cause switch
+        {
+            DeployCause.VariableChange(_, var change) => VariableChanges.Apply(change, bundle.StoredVariables),
+            DeployCause.Amendment => bundle.StoredVariables,
+            DeployCause.Commit commit => cipher.OpenAppliedVariables(state, stack, tried: commit.Variables),
+            _ => cipher.OpenAppliedVariables(state, stack),
+        };
+
+        // A value that the last deploy took from its shell must not hide the one that is set now.
+        if (cause is DeployCause.VariableChange { Change.Set: { } set })
+            bundle = bundle with { OverridingVariables = bundle.OverridingVariables?.Except(set.Keys).ToList() };
+        var variables = cipher.AddPreviewVariables(state, state.FindStack(stack)?.Preview, own);
         return bundle with { StoredVariables = variables.Count == 0 ? null : variables };
     }
 
@@ -162,8 +192,7 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
         var hasOverride =
             bundle is not null && bundle.ComposeFiles.Any(file => DefaultComposeFileNames.IsOverride(file.Path));
         return new DeployInputs(
-            cipher.OpenVariables(state, stack),
-            builds,
+            cipher.OpenAppliedVariables(state, stack), builds,
             [
                 .. state
                     .Nodes.Where(node => !node.HasNoWorker)
@@ -177,6 +206,7 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
             FileVariables = bundle is null
                 ? []
                 : [.. LocalVariableRules.ListSupplied(bundle).Order(StringComparer.Ordinal)],
+            NotApplied = cipher.OpenUnappliedVariables(state, stack),
         };
     }
 
@@ -225,11 +255,10 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
             .FirstOrDefault();
     }
 
-    private static string? ValidateSelection(Snapshot state, string name, DeployRequest request) =>
+    private static string? ValidateSelection(StackRevision? deployed, DeployRequest request) =>
         request switch
         {
-            { KeepsFiles: true } when state.GetRevisions(name).LastOrDefault() is { IsPartial: true } =>
-                $"The last deploy of stack '{name}' covered only some services, so its stored files do not describe the others. Deploy from the project's folder; --resolve-image always gets the newest images.",
+            _ when deployed is { IsPartial: true } => $"The last deploy of stack '{deployed.Stack}'  covered only some services, so its stored files do not describe the others. Deploy from the project's folder; --resolve-image always gets the newest images.",
             { KeepsFiles: true, Bundle.Selection: not null } => "keepsFiles cannot be used with a selection.",
             { Run: not null, Bundle.Selection: not { Names: [_], Except: null } } =>
                 "run needs a selection of exactly one service.",

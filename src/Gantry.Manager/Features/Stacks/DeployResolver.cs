@@ -28,12 +28,12 @@ internal sealed class DeployResolver(
     ProjectFileStore files
 )
 {
-    /// <param name="lookUpImages">Replaces the lookup of the images.</param>
+    
     public async Task<DeployStepResult<ResolvedDeploy>> ResolveAsync(
         ParsedDeploy deploy,
         StackEtagPrecondition condition,
         RequestContext call,
-        Func<Task<ImageLookupResults>>? lookUpImages,
+        
         CancellationToken ct
     )
     {
@@ -61,21 +61,18 @@ internal sealed class DeployResolver(
         );
         if (problems.Count > 0)
             return new StackChangeOutcome.InvalidCompose(problems);
-        values = await WithoutReplacedSecretsAsync(deploy.Base, values, ct);
+        values = await WithoutReplacedSecretsAsync(deploy, values, ct);
 
         // Dry runs ask the registries too, to show what a deploy would really do.
         var resolver = new DeployImageResolver(store.Current, stack, request);
-        var found = await (
-            lookUpImages?.Invoke()
-            ?? images.FindAsync(resolver.ListLookups(), stack.Name, request.Bundle.RegistryLogins, ct)
-        );
+        var found = await LookUpImagesAsync(deploy, resolver.ListLookups(), ct);
         if (resolver.FindProblems(found) is [_, ..] unanswered)
             return StackChangeOutcome.Rejected.FromProblems(unanswered);
         request = request with { Bundle = resolver.AddImagesOfNodes(call.Caller.Access) };
         var prepared = Prepare(stack, request, condition, call.Caller) with
         {
             VariablesVersion = deploy.VariablesVersion,
-            EndsEdits = deploy.EndsEdits,
+            EndsEdits = deploy.EndsEdits, Cause = deploy.Cause, Amendment = deploy.Amendment, HasNewFiles = deploy.HasNewFiles,
             Images = found,
             Warnings = [new("image_lookup", found.Warnings), .. compose.Warnings, .. project.Warnings],
             Notes =
@@ -101,6 +98,18 @@ internal sealed class DeployResolver(
         if (request.AllowEmptyVolumes)
             call = call with { AcceptedKinds = [.. call.AcceptedKinds, Danger.EmptyStart] };
         return new ResolvedDeploy(prepared, project, call);
+    }
+
+    /// <exception cref="ImageMissingException">The commit must wait for an image.</exception>
+    private async Task<ImageLookupResults> LookUpImagesAsync(ParsedDeploy deploy, IEnumerable<string> names, CancellationToken ct)
+    {
+        var commit = deploy.Cause as DeployCause.Commit;
+        var found =
+            commit?.Images
+            ?? await images.FindAsync(names.Concat(commit?.AwaitedImages ?? []), deploy.Compose.Stack.Name, deploy.Request.Bundle.RegistryLogins, ct);
+        if (commit?.AwaitedImages is not null && found.Problems.Count > 0)
+            throw new ImageMissingException([.. found.Problems.Keys], found.Problems.Values.First());
+        return found;
     }
 
     private StackChangeOutcome.Forbidden? CheckAccess(Caller caller, StackSpec stack)
@@ -168,7 +177,7 @@ internal sealed class DeployResolver(
             IsStrict = request.Strict,
             IsPartial = request.Bundle.Selection is not null,
             Run = request.Run,
-            Access = caller.Access,
+            Access = caller.Access, Caller = caller,
             IsScoped = caller.Stack is not null,
             BuiltImages = request.Bundle.BuiltImages,
             LocalImages = request.Bundle.LocalImages,
@@ -178,15 +187,15 @@ internal sealed class DeployResolver(
     }
 
     /// <summary>
-    /// Omits secret values carried over from the last deploy if a newer version has been stored since.
+    /// Omits secret values carried over from the last deploy if a newer version has been stored since. An amendment
+    /// brings only those that it changes.
     /// </summary>
     private async Task<IReadOnlyList<EncryptedSecretValue>> WithoutReplacedSecretsAsync(
-        StackRevision? deployed,
-        IReadOnlyList<EncryptedSecretValue> values,
+        ParsedDeploy deploy, IReadOnlyList<EncryptedSecretValue> values,
         CancellationToken ct
     )
     {
-        if (deployed is null)
+        if (deploy.Base is not { } deployed)
             return values;
         var bundle = cipher.OpenBundle(deployed);
         var retained = UploadedComposeReader.Read(deployed.Stack, bundle) is ComposeReadOutcome.ParsedCompose read
@@ -196,7 +205,7 @@ internal sealed class DeployResolver(
         [
             .. values.Where(v =>
                 store.Current.FindSecret(v.Kind, v.Name) is not { } newest
-                || (!newest.OverridesFiles && newest.CreatedAt <= deployed.CreatedAt)
+                || (deploy.Amendment is null && !newest.OverridesFiles && newest.CreatedAt <= deployed.CreatedAt)
                 || !retained.Any(k => (k.Kind, k.Name, k.Fingerprint) == (v.Kind, v.Name, v.Fingerprint))
             ),
         ];

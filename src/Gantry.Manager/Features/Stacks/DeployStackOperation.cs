@@ -28,7 +28,7 @@ internal sealed class DeployStackOperation(
         CancellationToken ct
     )
     {
-        var report = await RunAsync(name, request, condition, call, new DeployExtension(), ct);
+        var report = await RunAsync(name, new DeployInput(request, new DeployCause.Upload()), condition, call, ct);
         if (request.Run is not null || executor.State.FindByName<GitSource>(name) is not { IsPaused: false } source)
             return report;
         var warning =
@@ -36,58 +36,44 @@ internal sealed class DeployStackOperation(
         return report with { Warnings = [.. report.Warnings, warning] };
     }
 
-    public async ValueTask<StackChangeReport> RunAsync(
-        string name,
-        DeployRequest request,
-        StackEtagPrecondition condition,
-        RequestContext call,
-        DeployExtension extension,
-        CancellationToken ct
-    )
+    public async ValueTask<StackChangeReport> RunAsync(string name, DeployInput input, StackEtagPrecondition condition, RequestContext call, CancellationToken ct)
     {
-        var read = reader.Read(name, request, extension);
-        if (read.IsRefused)
-            return executor.Refuse(read.Refusal, call);
-
-        var resolved = await resolver.ResolveAsync(read.Value, condition, call, extension.LookUpImages, ct);
+        var resolved = await ResolveAsync(name, input, condition, call, ct);
         if (resolved.IsRefused)
             return executor.Refuse(resolved.Refusal, call);
-
-        // Only now is it known that the caller may deploy the stack.
-        if (await heldPorts.FindProblemsAsync(read.Value.NewPorts, call.Caller, ct) is [_, ..] held)
-            return executor.Refuse(StackChangeOutcome.Rejected.FromProblems(held), call);
-
-        var report = await CommitAsync(resolved.Value, extension, ct);
-        return await files.CompleteAsync(report, resolved.Value.Project, ct);
+        return await CommitAsync(resolved.Value, context => committer.Apply(context, resolved.Value), ct);
     }
 
-    // A dry run shows the choice of a volume's copy with its plan, so that a client can ask the user.
-    private async ValueTask<StackChangeReport> CommitAsync(
-        ResolvedDeploy deploy,
-        DeployExtension extension,
-        CancellationToken ct
-    )
+    /// <summary>Runs the steps before the transaction.</summary>
+    public async Task<DeployStepResult<ResolvedDeploy>> ResolveAsync(string name, DeployInput input, StackEtagPrecondition condition, RequestContext call, CancellationToken ct)
     {
+        var read = reader.Read(name, input);
+        if (read.IsRefused)
+            return read.Refusal;
+        var resolved = await resolver.ResolveAsync(read.Value, condition, call, ct);
+        if (resolved.IsRefused)
+            return resolved;
+
+        // Only now is it known that the caller may deploy the stack.
+        var held = await heldPorts.FindProblemsAsync(read.Value.NewPorts, call.Caller, ct);
+        return held is [] ? resolved : StackChangeOutcome.Rejected.FromProblems(held);
+    }
+
+    /// <param name="transaction">Calls <see cref="DeployCommitter.Apply(ChangeContext, ResolvedDeploy)"/>. It must be pure.</param>
+    public async ValueTask<StackChangeReport> CommitAsync(ResolvedDeploy deploy, Func<ChangeContext, StackChangeOutcome> transaction, CancellationToken ct)
+    {
+        // A dry run shows the choice of a volume's copy with its plan, so that a client can ask the user.
         var choices = await volumes.FindChoicesAsync(deploy.Prepared.Stack, ct);
         var messages = choices.ConvertAll(choice => choice.Message);
         if (choices.Count > 0 && !deploy.Call.IsDryRun)
             return executor.Refuse(StackChangeOutcome.Rejected.FromProblems(messages), deploy.Call);
 
-        var report = await executor.RunAsync(Apply, deploy.Call, ct);
-        return report with
+        var report = await executor.RunAsync(transaction, deploy.Call, ct);
+        var withChoices = report with
         {
             Plan = isMinimal => VolumeCopyChoice.AddTo(report.Plan(isMinimal), choices),
             Warnings = [.. messages, .. report.Outcome.Warnings],
         };
-
-        StackChangeOutcome Apply(ChangeContext context)
-        {
-            if (extension.BeforeCommit?.Invoke(context) is { } refusal)
-                return refusal;
-            var outcome = committer.Apply(context, deploy.Prepared);
-            if (!outcome.IsRefusal)
-                extension.AfterCommit?.Invoke(context, outcome);
-            return outcome;
-        }
+        return await files.CompleteAsync(withChoices, deploy.Project, ct);
     }
 }

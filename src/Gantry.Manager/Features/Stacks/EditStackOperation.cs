@@ -26,21 +26,13 @@ internal sealed class EditStackOperation(
         var state = executor.State;
         if (
             state.FindStack(name) is not { IsRemoved: false } stack
-            || state.FindNewestRevision(name) is not { } revision
+            || state.FindRunningRevision(name) is not { } revision
         )
             return executor.Refuse(NotFoundErrors.CreateForStack(name), call);
         if (FindProblem(state, stack, call.IsDryRun) is { } problem)
             return executor.Refuse(new StackChangeOutcome.Rejected(problem), call);
 
-        var variables = cipher.OpenVariables(state, name);
-        var result = ComposeFileEditor.Edit(
-            name,
-            cipher.OpenBundle(revision) with
-            {
-                StoredVariables = variables,
-            },
-            edit
-        );
+        var result = ComposeFileEditor.Edit(name, cipher.OpenBundle(revision), edit);
         if (result is not ComposeEditResult.Edited edited)
             return executor.Refuse(
                 StackChangeOutcome.Rejected.FromProblems([.. ((ComposeEditResult.Refused)result).Reasons]),
@@ -48,14 +40,7 @@ internal sealed class EditStackOperation(
             );
 
         var request = new DeployRequest(edited.Bundle, Message: edited.Description) { KeepsFiles = true };
-        var extension = new DeployExtension
-        {
-            BeforeCommit = context =>
-                context.Tx.State.FindStack(name)?.Revision == stack.Revision
-                    ? null
-                    : new StackChangeOutcome.Conflict($"Stack '{name}' was deployed meanwhile. Try again."),
-        };
-        var report = await deploy.RunAsync(name, request, condition, call, extension, ct);
+        var report = await deploy.RunAsync(name, new DeployInput(request, new DeployCause.Edit(revision)), condition, call, ct);
         return report with { Diff = edited.Diff };
     }
 

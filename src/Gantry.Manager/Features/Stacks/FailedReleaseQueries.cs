@@ -34,25 +34,10 @@ internal static class FailedReleaseQueries
             : deployed;
     }
 
-    /// <summary>Whether a rollback has undone more of the newest revision than the digests of its images.</summary>
-    public static bool HasUndoneFiles(Snapshot state, Stack stack)
-    {
-        var isRolledBack = stack.Release?.Failure is not null;
-        if (isRolledBack && stack.Release!.Services.Values.Any(change => change.IsRemoved || change.Previous is null))
-            return true;
-        return state
-            .FindStackRevision(stack.Name, stack.Revision)!
-            .Services.Any(spec =>
-                state.FindService(stack.Name, spec.Name) is { } service
-                && (isRolledBack || service.Rollback is not null)
-                && ComputeHashWithoutDigest(service.FileSpec) != ComputeHashWithoutDigest(spec)
-            );
-    }
-
-    /// <summary>Whether a service of the newest revision was scaled, updated, stopped or removed by hand.</summary>
+    /// <summary>Whether a service of the running revision was scaled, updated, stopped or removed by hand.</summary>
     public static bool HasChangedServices(Snapshot state, Stack stack) =>
         stack.AppliedRevision == stack.Revision
-        && (state.FindStackRevision(stack.Name, stack.Revision)?.Services ?? []).Any(spec =>
+        && (state.FindRunningRevision(stack.Name)?.Services ?? []).Any(spec =>
             state.FindService(stack.Name, spec.Name) is not { IsRemoved: false, Overrides.IsEmpty: true }
             || stack.StoppedServices?.Contains(spec.Name) is true
         );
@@ -64,7 +49,7 @@ internal static class FailedReleaseQueries
             : service is { IsHalted: true }
                 && WritableStorage.FindUpgraded(change.Previous?.Container, service) is null;
 
-    private static string ComputeHashWithoutDigest(ServiceSpec spec) =>
+    public static string ComputeHashWithoutDigest(ServiceSpec spec) =>
         CanonicalJson.ComputeHash(
             spec with
             {

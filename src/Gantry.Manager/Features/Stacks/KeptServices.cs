@@ -1,3 +1,4 @@
+using Gantry.Manager.State;
 using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
@@ -22,27 +23,27 @@ internal sealed class KeptServices(DeclaredStack deployed, StackSpec covered, bo
     public IReadOnlyList<string> Names => Specs.ConvertAll(spec => spec.Name);
 
     /// <summary>Returns the whole stack: the covered services and the kept ones, with their networks and volumes.</summary>
-    public StackSpec Merge()
-    {
-        if (Specs is [])
-            return covered;
+    public StackSpec Merge() => Specs is [] ? covered : Add(deployed.State, covered, Specs);
 
+    /// <summary>Adds deployed services to a stack, with their networks and volumes.</summary>
+    public static StackSpec Add(Snapshot state, StackSpec stack, IReadOnlyList<ServiceSpec> specs)
+    {
         // A service that was rolled back may use what only an earlier revision declares.
-        var revisions = deployed.State.GetRevisions(covered.Name).Reverse().ToList();
+        var revisions = state.GetRevisions(stack.Name).Reverse().ToList();
         var networks = revisions
             .SelectMany(revision => revision.Networks)
             .Concat(
-                deployed.State.Networks.Where(network => network.Stack == covered.Name).Select(network => network.Spec)
+                state.Networks.Where(network => network.Stack == stack.Name).Select(network => network.Spec)
             )
-            .IntersectBy(Specs.SelectMany(spec => spec.Container.Networks).Select(n => n.Network), n => n.Name);
+            .IntersectBy(specs.SelectMany(spec => spec.Container.Networks).Select(n => n.Network), n => n.Name);
         var volumes = revisions
             .SelectMany(revision => revision.Volumes)
-            .IntersectBy(Specs.SelectMany(spec => spec.Container.GetVolumeNames()), volume => volume.Name);
-        return covered with
+            .IntersectBy(specs.SelectMany(spec => spec.Container.GetVolumeNames()), volume => volume.Name);
+        return stack with
         {
-            Services = Union(covered.Services, Specs, spec => spec.Name),
-            Networks = Union(covered.Networks, networks, network => network.Name),
-            Volumes = Union(covered.Volumes, volumes, volume => volume.Name),
+            Services = Union(stack.Services, specs, spec => spec.Name),
+            Networks = Union(stack.Networks, networks, network => network.Name),
+            Volumes = Union(stack.Volumes, volumes, volume => volume.Name),
         };
     }
 

@@ -28,4 +28,13 @@ internal sealed record ParsedDeploy(
 
     /// <inheritdoc cref="PreparedStackDeployment.EndsEdits"/>
     public bool EndsEdits { get; init; }
+
+    /// <inheritdoc cref="PreparedStackDeployment.Cause"/>
+    public required DeployCause Cause { get; init; }
+
+    /// <inheritdoc cref="PreparedStackDeployment.Amendment"/>
+    public StackAmendment? Amendment { get; init; }
+
+    /// <inheritdoc cref="PreparedStackDeployment.HasNewFiles"/>
+    public bool HasNewFiles { get; init; }
 }

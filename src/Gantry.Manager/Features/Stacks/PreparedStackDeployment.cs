@@ -25,6 +25,15 @@ internal sealed record PreparedStackDeployment(
     string? Message = null
 )
 {
+    /// <summary>The kind of change.</summary>
+    public DeployCause Cause { get; init; } = new DeployCause.Upload();
+
+    /// <summary>Null if the files replace the services.</summary>
+    public StackAmendment? Amendment { get; init; }
+
+    /// <summary>Whether the cluster has the only copy of new files or variables. They are then stored even if they change no service.</summary>
+    public bool HasNewFiles { get; init; }
+
     public ImageTagResolutionMode ResolveImage { get; init; }
 
     public StackOrigin Origin { get; init; }
@@ -49,6 +58,9 @@ internal sealed record PreparedStackDeployment(
 
     /// <summary>The caller's access level in the stack. The default grants nothing that needs a role.</summary>
     public AccessLevel Access { get; init; }
+
+    /// <summary>Who deploys it. The default may use no privilege.</summary>
+    public Caller Caller { get; init; } = new("", default(AccessLevel));
 
     /// <summary>Whether the role of the caller is limited to this stack.</summary>
     public bool IsScoped { get; init; }

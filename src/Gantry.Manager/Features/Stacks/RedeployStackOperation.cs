@@ -24,7 +24,7 @@ internal sealed class RedeployStackOperation(
         var state = executor.State;
         if (
             state.FindStack(name) is not { IsRemoved: false } stack
-            || state.FindNewestRevision(name) is not { } revision
+            || state.FindRunningRevision(name) is not { } revision
         )
             return executor.Refuse(NotFoundErrors.CreateForStack(name), call);
 
@@ -36,15 +36,10 @@ internal sealed class RedeployStackOperation(
             KeepsFiles = true,
             Origin = stack.Origin,
         };
-        var extension = new DeployExtension
-        {
-            BeforeCommit = context => RedeployRules.FindRefusal(context.Tx.State, stack),
-            AfterCommit = (context, _) => context.Tx.AdvanceSource(stack),
-        };
-        var report = await deploy.RunAsync(name, request, condition, call, extension, ct);
+        var report = await deploy.RunAsync(name, new DeployInput(request, new DeployCause.Redeploy(revision)), condition, call, ct);
 
         // Of two deliveries at once, the second may have the newer image.
-        if (report.Outcome is StackChangeOutcome.Conflict && RedeployRules.IsReplaced(executor.State, stack))
+        if (report.Outcome is StackChangeOutcome.Conflict && DeployCommitter.IsReplaced(executor.State, revision))
             return await RunAsync(name, condition, call, ct);
         if (report is { Outcome: StackChangeOutcome.Unchanged { Reason: null } same, Warnings.Count: 0 })
             return report with { Outcome = same with { Reason = $"{name} already runs the newest images." } };

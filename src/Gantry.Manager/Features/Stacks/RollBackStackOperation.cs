@@ -1,3 +1,4 @@
+using Gantry.Model.Api;
 using System.Collections.ObjectModel;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
@@ -50,13 +51,11 @@ internal sealed class RollBackStackOperation(
                 var outcome = Apply(
                     context,
                     checks,
-                    new(name, revision, runsJobs, volumesWithData),
+                    new(name, revision, runsJobs, volumesWithData) { AcceptedDangers = call.AcceptedDangers },
                     condition,
                     call.Caller
                 );
-                if (outcome is StackChangeOutcome.DeploymentStarted)
-                    RestoreVariables(context, name);
-                return outcome;
+                return outcome is StackChangeOutcome.DeploymentStarted ? outcome with { Warnings = [.. RestoreVariables(context, name), .. outcome.Warnings] } : outcome;
             },
             call,
             ct
@@ -64,30 +63,22 @@ internal sealed class RollBackStackOperation(
         return report with { Warnings = report.Outcome.Warnings };
     }
 
-    /// <summary>Undoes what the two revisions differ in. A variable that was stored since, and that no deploy has used, stays.</summary>
-    private void RestoreVariables(ChangeContext context, string name)
+    /// <summary>Sets back the variables that had another value in the restored revision. Those that were added since stay.</summary>
+    /// <returns>The warnings.</returns>
+    private List<string> RestoreVariables(ChangeContext context, string name)
     {
-        var before = context.Tx.Base;
-        var after = context.Tx.State;
-        if (after.GetEnvironment(name).Version == 0)
-            return;
+        var state = context.Tx.State;
+        if (state.GetEnvironment(name).Version == 0)
+            return [];
+        var (undone, restored) = (Read(context.Tx.Base), Read(state));
+        var changed = restored.Where(variable => undone.GetValueOrDefault(variable.Key) != variable.Value).ToDictionary();
+        if (changed.Count == 0)
+            return [];
+        VariableChanges.Store(context, cipher, name, new ChangeVariablesRequest(changed));
+        return [$"The rollback sets these stored variables back: {string.Join(", ", changed.Keys.Order(StringComparer.Ordinal))}."];
 
-        var undone = Read(before);
-        var restored = Read(after);
-        var variables = cipher.OpenVariables(after, name);
-        foreach (var variable in StoredVariableExtensions.ListDifferences(undone, restored))
-        {
-            if (restored.TryGetValue(variable, out var value))
-                variables[variable] = value;
-            else
-                variables.Remove(variable);
-        }
-
-        context.StoreVariables(cipher, name, variables);
-
-        IReadOnlyDictionary<string, string> Read(Snapshot state) =>
-            cipher.OpenBundle(state.FindNewestRevision(name)!).StoredVariables
-            ?? ReadOnlyDictionary<string, string>.Empty;
+        IReadOnlyDictionary<string, string> Read(Snapshot snapshot) =>
+            cipher.OpenBundle(snapshot.FindRunningRevision(name)!).StoredVariables ?? ReadOnlyDictionary<string, string>.Empty;
     }
 
     internal static StackChangeOutcome Apply(
@@ -115,9 +106,10 @@ internal sealed class RollBackStackOperation(
                 $"Stack '{name}' has no revision {number}, or it is no longer stored. List the available revisions with 'gantry stack history {name}'."
             );
         if (number == stack.Revision)
-            return context.ReportUnchanged(name, service: null, $"Stack '{name}' is already at revision {number}.");
+            return ReportNewest(context, stack);
 
-        earlier = KeepData(state, earlier, request.VolumesWithData);
+        var databases = ListKeptDatabases(state, earlier, request);
+        earlier = KeepImages(KeepData(state, earlier, request.VolumesWithData), databases);
         var spec = new StackSpec(name, earlier.Services, earlier.Networks, earlier.Volumes);
         if (caller.CheckDeploy(state, spec) is { } forbidden)
             return forbidden;
@@ -137,7 +129,7 @@ internal sealed class RollBackStackOperation(
                 CreatedAt = context.Now,
                 CreatedBy = context.Actor.Name,
                 RollbackTo = number,
-                RunsJobs = request.RunsJobs,
+                RunsJobs = request.RunsJobs, FilesOf = null, IsAmendment = false, ChangedVariables = null,
             }
         );
         context.Tx.Put(
@@ -171,13 +163,34 @@ internal sealed class RollBackStackOperation(
                 .. pause,
                 .. CopyRules.FindStartWarnings(state, spec.Name),
                 .. request.RunsJobs ? [] : DescribeSkippedJobs(state, earlier),
-                .. DescribeDowngrades(state, spec),
+                .. databases.Select(database => database.DescribeKeptImage(number)),
+.. DescribeDowngrades(state, spec),
                 .. StorageVerdicts
                     .FindWarnings(DeclaredStack.Read(state, name), DeclaredStack.Read(context.Tx.State, name))
                     .Select(StorageMessages.DescribeSwitch),
             ],
         };
     }
+
+    private static StackChangeOutcome ReportNewest(ChangeContext context, Stack stack) =>
+        stack.IsRolledBack()
+            ? new StackChangeOutcome.Rejected($"Revision {stack.Revision} of stack '{stack.Name}' has failed, and was rolled back. To try it again, repeat the change that made it.")
+            : context.ReportUnchanged(stack.Name, service: null, $"Stack '{stack.Name}' is already at revision {stack.Revision}.");
+
+    private static List<DatabaseUpgrade> ListKeptDatabases(Snapshot state, StackRevision target, Request request) =>
+        [
+            .. target
+                .Services.Select(spec => DatabaseUpgrade.Find(state, target.Stack, spec))
+                .OfType<DatabaseUpgrade>()
+                .Where(change => change.IsBackwards() && !request.AcceptedDangers.Contains(change.GetDowngradeName())),
+        ];
+
+    private static StackRevision KeepImages(StackRevision target, List<DatabaseUpgrade> databases) =>
+        target with
+        {
+            Services = [.. target.Services.Select(spec => databases.Find(kept => kept.Service.Name == spec.Name) is { } kept ? spec.WithImageOf(kept.Service.Spec) : spec)],
+            DiffersFromFiles = target.DiffersFromFiles || databases.Count > 0,
+        };
 
     private static StackRevision KeepData(Snapshot state, StackRevision target, IReadOnlyList<string> volumes)
     {
@@ -200,9 +213,7 @@ internal sealed class RollBackStackOperation(
             var service = state.FindService(target.Name, spec.Name);
             if (service is not { IsRemoved: false, Spec.Mode.IsJob: false })
                 continue;
-            if (DatabaseUpgrade.Find(state, target.Name, spec)?.DescribeDowngrade() is { } downgrade)
-                yield return downgrade;
-            else if (WritableStorage.FindUpgraded(spec.Container, service) is { } storage)
+            if (DatabaseUpgrade.Find(state, target.Name, spec) is null && WritableStorage.FindUpgraded(spec.Container, service) is { } storage)
                 yield return $"{service.FullName} returns to image {spec.Container.Image}, which may not be able to read what the "
                     + $"newer image wrote to {storage}.";
         }
@@ -260,5 +271,9 @@ internal sealed class RollBackStackOperation(
 
     /// <summary>A rollback, with what the nodes have reported for it.</summary>
     /// <param name="VolumesWithData">The volumes of relative mounts that a container may have changed.</param>
-    internal sealed record Request(string Stack, int? Revision, bool RunsJobs, IReadOnlyList<string> VolumesWithData);
+    internal sealed record Request(string Stack, int? Revision, bool RunsJobs, IReadOnlyList<string> VolumesWithData)
+{
+/// <summary>A database gets an older image only if they name its downgrade.</summary>
+public IReadOnlyList<string> AcceptedDangers { get; init; } = [];
+}
 }

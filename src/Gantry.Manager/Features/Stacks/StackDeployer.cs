@@ -13,18 +13,13 @@ internal sealed class StackDeployer(StateStore store, DeployStackOperation deplo
     /// <summary>Checks that the deploy would be accepted.</summary>
     public async Task CheckAsync(
         string stack,
-        DeployRequest request,
-        DeployExtension extension,
+        DeployInput input,
         Caller caller,
         CancellationToken ct
     ) =>
         ChangeResponseMapper.ThrowIfRefused(
             await deploy.RunAsync(
-                stack,
-                request,
-                StackEtagPrecondition.None,
-                new RequestContext(caller, IsDryRun: true),
-                extension,
+                stack, input, StackEtagPrecondition.None, new RequestContext(caller, IsDryRun: true),
                 ct
             )
         );
@@ -33,8 +28,7 @@ internal sealed class StackDeployer(StateStore store, DeployStackOperation deplo
     /// <returns>Why the deployment failed; null if it succeeded.</returns>
     public async Task<string?> DeployAsync(
         string stack,
-        DeployRequest request,
-        DeployExtension extension,
+        DeployInput input,
         Caller caller,
         CancellationToken ct
     )
@@ -44,7 +38,7 @@ internal sealed class StackDeployer(StateStore store, DeployStackOperation deplo
         {
             AcceptedKinds = [Danger.SecondWriter, Danger.EmptyStart, Danger.SqliteFile],
         };
-        var report = await deploy.RunAsync(stack, request, StackEtagPrecondition.None, call, extension, ct);
+        var report = await deploy.RunAsync(stack, input, StackEtagPrecondition.None, call, ct);
         ChangeResponseMapper.ThrowIfRefused(report);
         if (report.DeploymentId is not { } id)
             return null;

@@ -62,7 +62,7 @@ internal static class StackItemMapper
     /// <summary>Lists the revisions, newest first.</summary>
     public static IEnumerable<StackRevisionItem> ListRevisions(Snapshot state, string stack)
     {
-        var current = state.FindStack(stack)?.Revision;
+        var current = state.FindRunningRevision(stack)?.Number;
         var deployments = state
             .GetDeployments(stack)
             .Where(d => d is { Service: null, Kind: DeploymentTrigger.Deploy or DeploymentTrigger.Rollback })

@@ -20,6 +20,42 @@ internal static class StoredVariableExtensions
                 .ToDictionary()
             : [];
 
+    /// <summary>Returns the variables for a deploy. One whose change has failed has the value of the running revision.</summary>
+    /// <param name="tried">These have their new values all the same.</param>
+    public static Dictionary<string, string> OpenAppliedVariables(this DataKeyCipher cipher, Snapshot state, string stack, IEnumerable<string>? tried = null)
+    {
+        var variables = cipher.OpenVariables(state, stack);
+        if (state.GetEnvironment(stack).NotApplied is not { } names || state.FindRunningRevision(stack) is not { } running)
+            return variables;
+        var applied = cipher.OpenBundle(running).StoredVariables;
+        foreach (var name in names.Except(tried ?? []))
+        {
+            if (applied?.GetValueOrDefault(name) is { } value)
+                variables[name] = value;
+            else
+                variables.Remove(name);
+        }
+
+        return variables;
+    }
+
+    /// <inheritdoc cref="DeployInputs.NotApplied"/>
+    public static Dictionary<string, string?>? OpenUnappliedVariables(this DataKeyCipher cipher, Snapshot state, string stack)
+    {
+        var variables = cipher.OpenVariables(state, stack);
+        return state.GetEnvironment(stack).NotApplied?.ToDictionary(name => name, variables.GetValueOrDefault);
+    }
+
+    /// <summary>Records whether the next deploys use the stored values of these variables.</summary>
+    public static void SetApplied(this Transaction tx, string stack, IEnumerable<string> names, bool isApplied)
+    {
+        var stored = tx.State.GetEnvironment(stack);
+        var before = stored.NotApplied ?? [];
+        var after = (isApplied ? before.Except(names) : before.Union(names)).ToList();
+        if (after.Count != before.Count)
+            tx.Put(stored with { NotApplied = after, Version = stored.Version + 1 });
+    }
+
     /// <summary>Adds the variables that all previews of a stack share, and those that name this one.</summary>
     /// <param name="preview">Null adds none.</param>
     /// <param name="own">They take precedence over the shared ones.</param>

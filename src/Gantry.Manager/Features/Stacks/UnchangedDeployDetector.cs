@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
 using Gantry.Model.Deployments;
@@ -14,9 +15,9 @@ internal static class UnchangedDeployDetector
 {
     public static bool IsSame(Snapshot state, Stack stack, PreparedStackDeployment request)
     {
-        if (
-            ChangesStack(stack, request)
-            || IsRolledBack(stack)
+        if (request.Amendment is { } amendment)
+            return !request.EndsEdits && IsSame(DeclaredStack.Read(state, stack.Name), amendment.Cause.Base, request.Stack);
+        if (ChangesStack(stack, request) || stack.IsRolledBack()
             || state.FindStackRevision(stack.Name, stack.Revision) is not { } deployed
         )
             return false;
@@ -39,8 +40,10 @@ internal static class UnchangedDeployDetector
         || stack.Origin != request.Origin
         || (request.Labels is { } labels && !labels.ToHashSet().SetEquals(stack.Labels));
 
-    private static bool IsRolledBack(Stack stack) =>
-        stack.Release is { Failure: not null } release && release.Revision == stack.Revision;
+    private static bool IsSame(DeclaredStack running, StackRevision files, StackSpec amended) =>
+        running.Services.Select(service => CanonicalJson.ComputeHash(service.FileSpec)).ToHashSet().SetEquals(amended.Services.Select(CanonicalJson.ComputeHash))
+        && JsonWithoutDefaults.AreEqual(files.Networks, amended.Networks)
+        && JsonWithoutDefaults.AreEqual(files.Volumes, amended.Volumes);
 
     // An unchanged deploy stores no files, and reports or retries the problems of every service.
     private static bool HasFittingScope(Snapshot state, StackRevision deployed, PreparedStackDeployment request) =>

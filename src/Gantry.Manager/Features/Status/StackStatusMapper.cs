@@ -83,8 +83,7 @@ internal static class StackStatusMapper
             select new ServiceUrl(
                 address.Host,
                 address.Prefix,
-                GetCertificateState(state, route.Tls, address.Host, now)
-            );
+                GetCertificateState(state, route.Tls, address.Host, now)) { IsInMaintenance = route.Maintenance is not null };
         return new ServiceStatus(
             item.Name,
             item.State,

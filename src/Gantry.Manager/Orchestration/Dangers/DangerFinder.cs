@@ -18,6 +18,7 @@ internal static class DangerFinder
             .. FindEmptyStarts(before, after),
             .. SqliteFileFinder.Find(before, after),
             .. NewSecretFinder.Find(before, after),
+            .. FindDowngrades(before, after),
         ];
         if (isUnattended)
             dangers.AddRange(FindAbandonedData(before, after));
@@ -27,6 +28,13 @@ internal static class DangerFinder
     /// <summary>Returns the dangers of the kind <c>empty-start</c>.</summary>
     public static IEnumerable<SuspectedDanger> FindEmptyStarts(DeclaredStack before, DeclaredStack after) =>
         [.. EmptyStartFinder.Find(before, after), .. StorageVerdicts.FindDangers(before, after)];
+
+    private static IEnumerable<SuspectedDanger> FindDowngrades(DeclaredStack before, DeclaredStack after) =>
+        from service in after.Services
+        where before.Find(service.Name) is { } old && old.Container.Image != service.Container.Image
+        let message = DatabaseUpgrade.Find(before.State, before.Name, service.Spec)?.DescribeDowngrade()
+        where message is not null
+        select new SuspectedDanger(Danger.Downgrade, service.FullName, message) { CopyId = service.Container.Image };
 
     private static IEnumerable<SuspectedDanger> FindAbandonedData(DeclaredStack before, DeclaredStack after)
     {

@@ -27,9 +27,12 @@ internal sealed record DeclaredStack(
             return new(state, name, [.. existing], revision?.Volumes ?? []);
 
         var deployed = revision.Services.Select(spec =>
-            state.FindService(name, spec.Name) is var service && revision.LeavesAlone(service)
-                ? service
-                : MountCoverage.ToService(state, name, spec)
+            state.FindService(name, spec.Name) switch
+            {
+                { } service when revision.LeavesAlone(service) => service,
+                { IsRemoved: false } service when revision.IsAmendment => MountCoverage.ToService(state, name, spec) with { Overrides = service.Overrides },
+                _ => MountCoverage.ToService(state, name, spec),
+            }
         );
         return new(
             state,

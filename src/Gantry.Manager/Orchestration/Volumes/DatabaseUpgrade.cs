@@ -1,3 +1,4 @@
+using System.Globalization;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
@@ -87,13 +88,23 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
     /// <summary>Returns the name that accepts going on without a backup. It is valid only for this image.</summary>
     public string GetDangerName() => Danger.FormatName(Danger.NoBackup, Service.FullName, Next.Container.Image);
 
+    /// <summary>Returns the name that accepts an older image. It is valid only for this image.</summary>
+    public string GetDowngradeName() => Danger.FormatName(Danger.Downgrade, Service.FullName, Next.Container.Image);
+
+    /// <summary>Whether the next image may be too old for the data. For the same tag, that holds only in a rollback.</summary>
+    public bool IsBackwards() => DescribeDowngrade() is not null || (Service.Container.Image == Next.Container.Image && HasStarted());
+
+    /// <summary>Says why a rollback to that revision leaves the database as it is.</summary>
+    public string DescribeKeptImage(int revision) =>
+        $"{Service.FullName} keeps image {Service.Container.Image}, because an older one may not be able to read its data. To go back anyway: gantry stack rollback {Service.Stack} {revision} --accept {GetDowngradeName()}";
+
     public bool HasRecentBackup(DateTimeOffset now) => FindNewestBackup()?.At > now - RecentBackupAge;
 
     /// <summary>Returns what a plan says about the way back; null if the release makes a backup first.</summary>
     public string? Describe()
     {
-        if (FindEarlierRevision() is not null)
-            return DescribeDowngrade();
+        if (FindEarlierRevision() is not null || DescribeDowngrade() is not null)
+ return null;
         if (NeedsBackup)
             return null;
 
@@ -105,12 +116,30 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
         return $"{start}. It has no backup, so there is no way back. To make one first: gantry backup run {Service.FullName}";
     }
 
-    /// <returns>Null unless an earlier revision had the next image, and the data has changed since.</returns>
-    public string? DescribeDowngrade() =>
-        FindEarlierRevision() is { } earlier && !IsRestored(earlier)
-            ? $"{Service.FullName} returns to image {Next.Container.Image}, which may not be able to read what {Service.Container.Image} has written. "
-                + DescribeWayBack(State, Service, earlier)
-            : null;
+    /// <returns>Null unless the next image is an earlier one or has a lower major version, and the present one has had the data.</returns>
+    public string? DescribeDowngrade()
+    {
+        if (!HasStarted())
+            return null;
+        var risk = $"image {Next.Container.Image}, which may not be able to read what {Service.Container.Image} has written.";
+        if (FindEarlierRevision() is { } earlier && !(FindMajorVersion(Next.Container) > FindMajorVersion(Service.Container)))
+            return IsRestored(earlier) ? null : $"{Service.FullName} returns to {risk} {DescribeWayBack(State, Service, earlier)}";
+        var isLower = DatabaseImage.GetName(Next.Container) == DatabaseImage.GetName(Service.Container) && FindMajorVersion(Next.Container) < FindMajorVersion(Service.Container);
+        return isLower ? $"{Service.FullName} gets the older {risk} Load a dump into a new volume instead." : null;
+    }
+
+    private static int? FindMajorVersion(ContainerSpec container)
+    {
+        var tag = container.Image.Split('@')[0].Split('/')[^1].Split(':').ElementAtOrDefault(1) ?? "";
+        return int.TryParse(tag.TrimStart('v').Split('.', '-')[0], CultureInfo.InvariantCulture, out var major) ? major : null;
+    }
+
+    // An image that could not be pulled, for example, has written nothing.
+    private bool HasStarted()
+    {
+        var tasks = State.GetTasks(Service.Id).Where(task => State.FindRevision(Service.Id, task.Revision)?.Container.Image == Service.Container.Image).ToList();
+        return tasks is [] || tasks.Exists(task => task.Observed.StartedAt is not null);
+    }
 
     // A deploy may pin the image that the service has run by its tag so far.
     private static bool HasImage(Snapshot state, Service service, ResolvedImage image) =>

@@ -32,6 +32,7 @@ internal static class ClusterConditions
             .. PlacementConditions.Derive(state, seen.Now),
             .. ExposureConditions.Derive(state),
             .. SourceConditions.Derive(state),
+            .. UnappliedValueConditions.Derive(state),
             .. BackupConditions.Derive(state, seen.Now),
             .. CertificateConditions.Derive(state, seen.Now),
             .. TokenConditions.Derive(state, seen.Now),

@@ -52,6 +52,18 @@ internal static class SourceConditions
             }
             : null;
 
+    /// <returns>Null unless a stored variable hides a value that a commit has changed.</returns>
+    public static Condition? FindHiddenVariables(GitSource source) =>
+        source.HiddenVariables is [var first, ..] names
+            ? Create(
+                source,
+                ConditionType.VariableHidden,
+                $"A commit has changed {string.Join(", ", names)}, but the stack runs with the stored value.",
+                $"To use the commit's value: gantry env rm -p {source.Stack} {first}. To keep the stored one, set it again.",
+                since: null
+            ) with { Reason = ConditionReason.NotDeclared }
+            : null;
+
     /// <returns>Null unless a commit waits for its images.</returns>
     public static Condition? FindWait(GitSource source) =>
         source.Wait is { } wait
@@ -99,6 +111,8 @@ internal static class SourceConditions
     {
         if (FindOutdatedBuild(state, source) is { } outdated)
             yield return outdated;
+        if (FindHiddenVariables(source) is { } hidden)
+            yield return hidden;
         if (source.PauseReason is { } pause)
             yield return Create(
                 source,
@@ -135,7 +149,7 @@ internal static class SourceConditions
             );
     }
 
-    private static Condition Create(GitSource source, string type, string message, string fix, DateTimeOffset since) =>
+    private static Condition Create(GitSource source, string type, string message, string fix, DateTimeOffset? since) =>
         new(Condition.OfStack, source.Stack, type, ConditionReason.Failed, message, fix)
         {
             Since = since,

@@ -190,9 +190,17 @@ internal static class DeploymentProgressRecorder
             return !shouldStop;
         if (deployment.Kind == DeploymentTrigger.Start)
             return shouldStop || (isUntouched && !service.IsStopped);
-        return deployment.Kind == DeploymentTrigger.Deploy
-            && isUntouched
-            && state.FindStackRevision(deployment.Stack, deployment.ToRevision)?.LeavesAlone(service) is true;
+        if (deployment.Kind != DeploymentTrigger.Deploy || !isUntouched)
+            return false;
+
+        // An amendment takes over the updates of the release that it interrupts.
+        var revision = state.FindStackRevision(deployment.Stack, deployment.ToRevision);
+        return revision?.LeavesAlone(service) is true && !(revision.IsAmendment && HasUnfinishedUpdate(state, service));
+    }
+
+    private static bool HasUnfinishedUpdate(Snapshot state, Service service)
+    {
+        return !service.IsHalted && state.FindStack(service.Stack)?.Release?.Services.ContainsKey(service.Name) is true;
     }
 
     private static bool HasNews(Deployment before, Deployment after) =>

@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Reconcile.Releases;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
@@ -80,6 +81,7 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
         {
             // The restored placement rules might find them a node.
             StopAll(context, service, t => t.NodeId is null);
+            UnappliedValueRecorder.RecordSecrets(context.Tx, service, earlier.Container);
             var restored = context.Tx.RollBack(service, earlier, failure.Reason, context.Now);
             context.RecordEvent(
                 failure.Task,

@@ -27,11 +27,15 @@ internal static class ReleasePlanner
         var endsRestore = revision.CreatedAt <= state.Settings.Restore?.ConfirmedAt;
         var unchanged = present.FindAll(s => !changes.ContainsKey(s.Name));
         var failing = unchanged.Where(s => changes.Count > 0 && IsFailing(state, s, now));
+        var interrupted = IsInterrupted(state, stack) ? stack.Release : null;
+        var isSettled = interrupted is null && stack.Release?.Failure is null;
         return stack with
         {
             Release = new StackRelease(revision.Number, revision.CreatedAt)
             {
                 Services = changes,
+                PreviousRevision = isSettled ? stack.AppliedRevision : stack.GetRevisionBeforeRelease(),
+                ChangedVariables = [.. (interrupted?.ChangedVariables ?? []).Union(ListChangedVariables(state, stack))],
                 CanRollBack = hasWorked && revision.RollbackTo is null && !endsRestore,
                 Independent =
                 [
@@ -44,6 +48,15 @@ internal static class ReleasePlanner
             },
         };
     }
+
+    // A release covers every revision that was stored since the last round.
+    private static IEnumerable<string> ListChangedVariables(Snapshot state, Stack stack) =>
+        state.GetRevisions(stack.Name).Where(revision => revision.Number > stack.AppliedRevision).SelectMany(revision => revision.ChangedVariables ?? []);
+
+    private static bool IsInterrupted(Snapshot state, Stack stack) =>
+        stack.Release is { Failure: null, CanRollBack: true } earlier
+        && state.GetDeployments(stack.Name).LastOrDefault(d => d.Service is null && d.ToRevision == earlier.Revision)
+            is { State: DeploymentState.Running or DeploymentState.Superseded };
 
     private static bool HasSucceeded(Snapshot state, Stack stack) =>
         state
@@ -122,11 +135,7 @@ internal static class ReleasePlanner
     {
         if (stack.Release is not { Failure: null, CanRollBack: true } earlier)
             return [];
-        var isInterrupted =
-            state
-                .GetDeployments(stack.Name)
-                .LastOrDefault(d => d.Service is null && d.ToRevision == earlier.Revision) is
-            { State: DeploymentState.Running or DeploymentState.Superseded };
+        var isInterrupted = IsInterrupted(state, stack);
         return earlier.Services.Where(change =>
             state.FindService(stack.Name, change.Key) is var service
             && service?.Rollback is null

@@ -47,7 +47,8 @@ internal static class StackReconciler
         if (context.Tx.IsFull)
             return touched;
         context.Tx.Put(stack with { AppliedRevision = stack.Revision, UpgradeBackup = null });
-        foreach (var old in context.Tx.State.GetRevisions(name).SkipLast(MaxRetainedRevisions).ToList())
+        var expired = context.Tx.State.GetRevisions(name).SkipLast(MaxRetainedRevisions);
+        foreach (var old in expired.Where(old => old.Number != stack.Release!.PreviousRevision).ToList())
             context.Tx.Remove(old);
         return touched;
     }
@@ -123,7 +124,7 @@ internal static class StackReconciler
                 continue;
             touched.Add(
                 revision.RollbackTo is null
-                    ? DeriveService(context, stack, spec, backedUpAt ?? revision.CreatedAt).Id
+                    ? DeriveService(context, stack, spec, backedUpAt ?? revision.CreatedAt, keepsOverrides: revision.IsAmendment).Id
                     : RollBackService(context, stack, spec, revision, OneTimeJobs.Contains(spec, awaited))
             );
         }
@@ -203,9 +204,7 @@ internal static class StackReconciler
     public static Service DeriveService(
         ReconcileContext context,
         Stack stack,
-        ServiceSpec spec,
-        DateTimeOffset deployedAt
-    )
+        ServiceSpec spec, DateTimeOffset deployedAt, bool keepsOverrides = false)
     {
         var tx = context.Tx;
         if (tx.State.FindService(stack.Name, spec.Name) is not { } service)
@@ -232,8 +231,7 @@ internal static class StackReconciler
         return tx.PutRevised(
             service with
             {
-                FileSpec = spec,
-                Overrides = ServiceOverrides.None,
+                FileSpec = spec, Overrides = keepsOverrides ? service.Overrides : ServiceOverrides.None,
                 AutoscaledReplicas = service.Revision > 0 ? spec.Autoscale?.Clamp(service.Spec.Replicas) : null,
                 IsStopped = stack.Stops(spec.Name),
                 IsRemoved = false,
@@ -315,6 +313,9 @@ internal static class StackReconciler
         );
         foreach (var secret in removed.ToList())
             tx.Remove(secret);
+        // Without a revision, no other value is left.
+        if (tx.State.FindByName<StackEnvironment>(stack.Name) is { NotApplied: not null } variables)
+            tx.Put(variables with { NotApplied = null });
         string[] environments = keepsData ? [] : [stack.Name, StackPreview.GetEnvironmentName(stack.Name)];
         foreach (
             var environment in environments.Select(tx.State.FindByName<StackEnvironment>).OfType<StackEnvironment>()

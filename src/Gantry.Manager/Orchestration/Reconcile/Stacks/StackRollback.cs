@@ -23,6 +23,7 @@ internal static class StackRollback
         release = release with { Failure = failure, Services = changes };
         stack = stack with { Release = release };
         context.Tx.Put(stack);
+        UnappliedValueRecorder.RecordVariables(context.Tx, stack.Name, release);
 
         // If the deploy changed only one service, that service's event is sufficient.
         if (changes.Keys.Any(name => name != failure.Service))

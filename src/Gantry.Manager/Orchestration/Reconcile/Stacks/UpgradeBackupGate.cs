@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Reconcile.Releases;
 using Gantry.Manager.Orchestration.Reconcile.Rollouts;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
@@ -73,6 +74,7 @@ internal static class UpgradeBackupGate
             ),
         };
         context.Tx.Put(planned with { Release = release, AppliedRevision = revision.Number, UpgradeBackup = null });
+        UnappliedValueRecorder.RecordVariables(context.Tx, stack.Name, release);
         var waiting = state
             .GetDeployments(stack.Name)
             .Where(deployment =>
