@@ -16,7 +16,7 @@ internal sealed class RequestAttempts
     /// <summary>Several idle connections to a task may close at the same time.</summary>
     private const int MaxClosedConnections = 8;
 
-    private readonly Upstream _upstream;
+    private Upstream _upstream;
     private readonly HttpContext _http;
     private readonly string? _preferred;
     private readonly TimeSpan _connectTimeout;
@@ -107,6 +107,13 @@ internal sealed class RequestAttempts
             return false;
 
         return _body?.TryRewind() ?? true;
+    }
+
+    /// <summary>Lets the next attempts choose from all these tasks. A request that was repeated is not repeated again.</summary>
+    public void StartOver(Upstream upstream)
+    {
+        (_upstream, _fallbacks) = (upstream, null);
+        _tried.Clear();
     }
 
     private void AddFallback(Destination destination) => (_fallbacks ??= []).Enqueue(destination);

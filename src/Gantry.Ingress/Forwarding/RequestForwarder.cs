@@ -25,36 +25,43 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
         VersionPolicy = HttpVersionPolicy.RequestVersionExact,
     };
 
+    /// <param name="holder">Lets the request wait while no task accepts it.</param>
     /// <returns>Null if a task has answered, or the client is gone.</returns>
-    public async Task<DirectResponse?> SendAsync(HttpContext http, ServiceRoute route)
+    public async Task<DirectResponse?> SendAsync(HttpContext http, ServiceRoute route, RequestHolder holder)
+    {
+        var (attempts, startedAt) = (RequestAttempts.ForRequest(http, route, time), time.GetTimestamp());
+        while (true)
+        {
+            var (refusal, mayWait) = await TryTasksAsync(http, route, attempts);
+            if (!mayWait || await holder.WaitForTaskAsync(http, route, startedAt) is not { } next)
+                return refusal;
+            route = next;
+            attempts.StartOver(route.Upstream);
+        }
+    }
+
+    /// <returns>The response if no task has answered, and whether the request can still be sent.</returns>
+    private async ValueTask<(DirectResponse? Refusal, bool MayWait)> TryTasksAsync(HttpContext http, ServiceRoute route, RequestAttempts attempts)
     {
         if (route.Upstream.IsEmpty)
-            return new DirectResponse(
-                StatusCodes.Status503ServiceUnavailable,
-                $"Service {route.Upstream.Service} has no ready task."
-            );
+            return (new(StatusCodes.Status503ServiceUnavailable, $"Service {route.Upstream.Service} has no ready task."), true);
 
         ConnectionBudget.Exempt(http);
-        var attempts = RequestAttempts.ForRequest(http, route, time);
         var outcome = AttemptOutcome.Refused;
         while (attempts.BeginNext() is { } destination)
         {
             outcome = await TrySendAsync(http, route, destination);
             Count(http, destination, outcome);
-            if (
-                outcome == AttemptOutcome.Answered
-                || http.Response.HasStarted
-                || http.RequestAborted.IsCancellationRequested
-            )
-                return null;
+            if (outcome == AttemptOutcome.Answered || http.Response.HasStarted || http.RequestAborted.IsCancellationRequested)
+                return (null, false);
             if (!attempts.TryContinue(destination, outcome))
-                break;
+                return (CreateErrorResponse(outcome, http.Response.StatusCode, route), false);
 
             // The forwarder sets an error status on the response, and does not retry until it is cleared.
             http.Response.Clear();
         }
 
-        return CreateErrorResponse(outcome, http.Response.StatusCode, route);
+        return (CreateErrorResponse(outcome, http.Response.StatusCode, route), true);
     }
 
     private async Task<AttemptOutcome> TrySendAsync(HttpContext http, ServiceRoute route, Destination destination)

@@ -18,9 +18,6 @@ internal sealed class RequestHandler(
     private const string ChallengePath = "/.well-known/acme-challenge/";
     private const int StandardHttpsPort = 443;
 
-    /// <summary>How long requests wait for a paused service: as long as most clients do.</summary>
-    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(30);
-
     private static readonly DirectResponse AmbiguousFraming = new(
         StatusCodes.Status400BadRequest,
         RequestFraming.AmbiguousMessage,
@@ -29,16 +26,16 @@ internal sealed class RequestHandler(
     );
 
     private readonly ForwardAuthCheck _auth = new(time);
+    private readonly RequestHolder _holder = new(time);
     private readonly Lazy<ResponseCompressor> _compressor = new(() => new ResponseCompressor());
     private volatile ActiveConfiguration _current = new(IngressRouteTable.Empty, IngressConfig.None);
 
     /// <summary>Replaces the route table. Requests in progress keep the previous one.</summary>
     public void Use(IngressRouteTable table, IngressConfig config)
     {
-        var before = _current;
         _current = new ActiveConfiguration(table, config);
-        before.Replaced.SetResult();
-    }
+_holder.Use(table);
+}
 
     public async Task HandleAsync(HttpContext http)
     {
@@ -83,7 +80,7 @@ internal sealed class RequestHandler(
             && _current.Config.Challenges.FirstOrDefault(c => c.Token == path[ChallengePath.Length..]) is { } challenge
         )
             return (new DirectResponse(StatusCodes.Status200OK, challenge.Answer), null);
-        if (await FindAsync(GetHostName(request), path, http.RequestAborted) is not { } route)
+        if (await _holder.FindAsync(http) is not { } route)
             return (
                 new DirectResponse(StatusCodes.Status404NotFound, "No service is configured for this host and path."),
                 null
@@ -102,15 +99,12 @@ internal sealed class RequestHandler(
         return (rejection, route);
     }
 
-    // HttpRequest.Host would decode an international name, which routes have in its ASCII form.
-    private static string GetHostName(HttpRequest request) => new HostString(request.Headers.Host.ToString()).Host;
-
     // The path is forwarded unchanged. Reject it if the task could interpret it as a path that another route protects.
     private DirectResponse? RejectAmbiguousPath(HttpContext http, ServiceRoute route) =>
         RequestTarget.FromRequest(http) is { IsAmbiguous: true } target
         && target
             .GetInterpretations()
-            .Select(path => _current.Table.Find(GetHostName(http.Request), path))
+            .Select(path => _current.Table.Find(RequestHolder.GetHostName(http.Request), path))
             .Any(other =>
                 other is not null
                 && other.Prefix != route.Prefix
@@ -142,26 +136,8 @@ internal sealed class RequestHandler(
 
         Task<DirectResponse?> ForwardAsync() =>
             route.Rule.Compresses
-                ? _compressor.Value.RunAsync(http, () => forwarder.SendAsync(http, route))
-                : forwarder.SendAsync(http, route);
-    }
-
-    /// <summary>Waits while the service is paused, up to a time limit.</summary>
-    private async ValueTask<ServiceRoute?> FindAsync(string host, string path, CancellationToken ct)
-    {
-        var since = time.GetTimestamp();
-        while (true)
-        {
-            var current = _current;
-            var route = current.Table.Find(host, path);
-            var remaining = MaxPause - time.GetElapsedTime(since);
-            if (route is not { Upstream.IsPaused: true } || remaining <= TimeSpan.Zero)
-                return route;
-            await current
-                .Replaced.Task.WaitAsync(remaining, time, ct)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            ct.ThrowIfCancellationRequested();
-        }
+                ? _compressor.Value.RunAsync(http, () => forwarder.SendAsync(http, route, _holder))
+                : forwarder.SendAsync(http, route, _holder);
     }
 
     private DirectResponse? FindRedirect(HttpRequest request, IngressRoute rule)
@@ -169,7 +145,7 @@ internal sealed class RequestHandler(
         if (NeedsHttps(request, rule) && _current.Config.HttpsPort is > 0 and var port)
             return CreateRedirect(
                 StatusCodes.Status308PermanentRedirect,
-                $"https://{GetHostName(request)}{(port == StandardHttpsPort ? "" : $":{port}")}{RequestTarget.FromRequest(request.HttpContext)}"
+                $"https://{RequestHolder.GetHostName(request)}{(port == StandardHttpsPort ? "" : $":{port}")}{RequestTarget.FromRequest(request.HttpContext)}"
             );
         return FindRedirectTarget(request, rule) is { } to
             ? CreateRedirect(
@@ -189,7 +165,7 @@ internal sealed class RequestHandler(
         // A proxy in front may end TLS, and would follow the redirect forever. A client that lies only hurts itself.
         if (request.Headers["X-Forwarded-Proto"].ToString().StartsWith("https", StringComparison.OrdinalIgnoreCase))
             return false;
-        return rule.NeedsPassword() || _current.CertifiedHosts.Contains(GetHostName(request));
+        return rule.NeedsPassword() || _current.CertifiedHosts.Contains(RequestHolder.GetHostName(request));
     }
 
     private static string? FindRedirectTarget(HttpRequest request, IngressRoute rule)
@@ -239,6 +215,6 @@ internal sealed class RequestHandler(
                 )
                 .ToHashSet(StringComparer.OrdinalIgnoreCase);
 
-        public TaskCompletionSource Replaced { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        
     }
 }

@@ -52,6 +52,7 @@ internal sealed class IngressRouteTableBuilder(TimeProvider time) : IDisposable
         {
             Policy = route.Policy,
             IsPaused = service.IsPaused,
+            ExpectsTask = service.ExpectsTask,
             Checks = BuildHealthChecks(route, tasks),
         };
         return new ServiceRoute(route, upstream, GetOrAddAccessCheck(config, service, route))

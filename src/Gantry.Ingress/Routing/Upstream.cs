@@ -25,6 +25,9 @@ internal sealed class Upstream(string service, IReadOnlyList<Destination> destin
     /// <summary>Whether requests are held until the route is resumed.</summary>
     public bool IsPaused { get; init; }
 
+    /// <inheritdoc cref="IngressBackendService.ExpectsTask"/>
+    public bool ExpectsTask { get; init; }
+
     /// <param name="client">The client's address; null if it is unknown.</param>
     /// <param name="preferred">The <see cref="Destination.Id"/> that answered this client before, or null.</param>
     /// <param name="tried">Destinations that failed for this request.</param>

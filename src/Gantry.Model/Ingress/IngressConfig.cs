@@ -71,6 +71,9 @@ public sealed record IngressBackendService(
     /// <summary>Requests wait until it is resumed.</summary>
     public bool IsPaused { get; init; }
 
+    /// <summary>A task serves, or is about to. A request that reaches none waits for it, instead of failing.</summary>
+    public bool ExpectsTask { get; init; }
+
     /// <summary>
     /// The ports that differ from the route's, by <see cref="FormatKey"/>: of tasks that still listen on its earlier port, and
     /// for a route that names none. Null: there are none.

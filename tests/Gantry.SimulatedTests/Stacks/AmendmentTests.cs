@@ -119,7 +119,7 @@ public sealed class AmendmentTests
         await cluster.DeployAsync("shop", Compose(17));
 
         foreach (var older in (int[])[15, 16])
-            Assert.Contains("--accept downgrade:shop_db", (await cluster.DeployAsync("shop", Compose(older), exitCode: ExitCode.Validation)).Error, StringComparison.Ordinal);
+            Assert.Contains("--accept downgrade:shop_db", (await cluster.DeployAsync("shop", Compose(older), exitCode: ExitCode.Error)).Error, StringComparison.Ordinal);
         var rollback = await cluster.RunAsync("stack rollback shop");
         Assert.Equal(["postgres:17", "16"], Describe());
 

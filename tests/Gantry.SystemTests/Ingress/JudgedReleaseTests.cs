@@ -40,6 +40,23 @@ public sealed class JudgedReleaseTests(SharedServer shared) : IClassFixture<Shar
         Assert.DoesNotContain(HttpStatusCode.BadGateway, _statuses);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("healthcheck: {test: 'pidof httpd', interval: 1s}")]
+    public async Task A_task_that_stops_first_costs_no_request_in_an_update_a_rollback_or_a_restart(string check)
+    {
+        var keys = $"volumes: [/uploads]\n    {check}";
+        await StartAsync(replicas: 1, visitors: 4, keys);
+
+        (await DeployAsync(Serve(200, after: "sleep 2"), keys: keys)).ExpectSuccess();
+        Assert.NotEqual(0, (await DeployAsync("exit 1", keys: keys)).ExitCode);
+        await WaitForAsync($"gantry service restart {_stack}_web");
+        await _leaveCts.CancelAsync();
+        await _visiting;
+
+        Assert.Equal([HttpStatusCode.OK], _statuses.Distinct());
+    }
+
     [Fact]
     public async Task A_program_that_never_listens_is_rolled_back_and_costs_no_request()
     {
@@ -89,9 +106,9 @@ public sealed class JudgedReleaseTests(SharedServer shared) : IClassFixture<Shar
     private static string Serve(int status, string after = "true") =>
         $"""{after}; echo {status} >/status; mkdir /cgi-bin; printf '#!/bin/sh\necho -e "HTTP/1.1 $$(cat /status) X\\r\\n\\r"' >/cgi-bin/index.cgi; chmod +x /cgi-bin/*; exec httpd -f -h /""";
 
-    private async Task StartAsync(int replicas, int visitors = 1)
+    private async Task StartAsync(int replicas, int visitors = 1, string keys = "")
     {
-        (await DeployAsync(Serve(200), replicas)).ExpectSuccess();
+        (await DeployAsync(Serve(200), replicas, keys: keys)).ExpectSuccess();
         await WaitForAsync($"curl -fsH 'Host: {_stack}.test' {shared.Process.Ingress}");
         _visiting = Task.WhenAll(Enumerable.Range(0, visitors).Select(_ => VisitAsync(_leaveCts.Token)));
     }

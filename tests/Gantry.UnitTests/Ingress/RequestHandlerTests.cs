@@ -16,6 +16,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     private readonly List<TcpListener> _tasks = [];
     private readonly IngressRouteTableBuilder _tables = new(TimeProvider.System);
     private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false });
+    private readonly TaskCompletionSource _reachedHandler = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly WebApplication _app;
     private readonly RequestHandler _handler;
 
@@ -23,7 +24,12 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     {
         _app = IngressTestHost.CreateServer(IPAddress.Loopback);
         _handler = IngressTestHost.CreateHandler(_app);
-        _app.Run(_handler.HandleAsync);
+        _app.Run(http =>
+        {
+            var handling = _handler.HandleAsync(http);
+            _reachedHandler.TrySetResult();
+            return handling;
+        });
     }
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -68,6 +74,35 @@ public sealed class RequestHandlerTests : IAsyncLifetime
         Use(new IngressRoute(port), "127.0.0.2");
 
         Assert.Equal("200 hello", await waiting);
+    }
+
+    [Theory]
+    [InlineData(true, "200 hello")]
+    [InlineData(false, "503 Service shop_web has no ready task.")]
+    public async Task A_request_that_no_task_accepts_waits_for_as_long_as_one_is_expected(bool arrives, string answer)
+    {
+        var route = new IngressRoute(Task("127.0.0.3", 0, "hello"));
+        Expect(route, isExpected: true, "127.0.0.2");
+        var waiting = RequestAsync("POST", "body");
+        await _reachedHandler.Task;
+
+        Expect(route, isExpected: true);
+        Expect(route, arrives, arrives ? ["127.0.0.3"] : []);
+
+        Assert.Equal(answer, await waiting);
+    }
+
+    [Fact]
+    public async Task A_waiting_request_does_not_pass_a_password_that_its_route_gets_meanwhile()
+    {
+        var route = new IngressRoute(Task("127.0.0.3", 0, "hello"));
+        Expect(route, isExpected: true);
+        var waiting = RequestAsync("GET", null);
+        await _reachedHandler.Task;
+
+        Expect(route with { BasicAuthUsers = ["ada:{SHA}x"] }, isExpected: true, "127.0.0.3");
+
+        Assert.StartsWith("503", await waiting, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -194,6 +229,12 @@ public sealed class RequestHandlerTests : IAsyncLifetime
 
     private static IngressConfig CreateConfig(IReadOnlyList<IngressRoute> routes, params string[] tasks) =>
         new([new IngressBackendService("shop", "web", routes, tasks)]);
+
+    private void Expect(IngressRoute route, bool isExpected, params string[] tasks)
+    {
+        var config = new IngressConfig([new IngressBackendService("shop", "web", [route], tasks) { ExpectsTask = isExpected }]);
+        _handler.Use(_tables.Build(config), config);
+    }
 
     private void Use(IngressRoute route, bool isPaused, params string[] tasks)
     {

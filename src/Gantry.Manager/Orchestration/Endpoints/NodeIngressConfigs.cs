@@ -101,6 +101,7 @@ internal sealed record NodeIngressConfigs
         var withoutBackends = new IngressBackendService(service.Stack, service.Name, routes, Backends: [])
         {
             IsPaused = service.IsIngressPaused,
+            ExpectsTask = ExpectedTaskRules.ExpectsTask(state, service),
             EarlierPorts = FindChanges(updated, route => route.Port),
             EarlierProtocols = FindChanges(updated, route => route.GetProtocol()),
             AuthServices = FindAuthServices(state, service),
