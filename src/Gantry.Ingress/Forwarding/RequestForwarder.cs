@@ -41,10 +41,17 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
     }
 
     /// <returns>The response if no task has answered, and whether the request can still be sent.</returns>
-    private async ValueTask<(DirectResponse? Refusal, bool MayWait)> TryTasksAsync(HttpContext http, ServiceRoute route, RequestAttempts attempts)
+    private async ValueTask<(DirectResponse? Refusal, bool MayWait)> TryTasksAsync(
+        HttpContext http,
+        ServiceRoute route,
+        RequestAttempts attempts
+    )
     {
         if (route.Upstream.IsEmpty)
-            return (new(StatusCodes.Status503ServiceUnavailable, $"Service {route.Upstream.Service} has no ready task."), true);
+            return (
+                new(StatusCodes.Status503ServiceUnavailable, $"Service {route.Upstream.Service} has no ready task."),
+                true
+            );
 
         ConnectionBudget.Exempt(http);
         var outcome = AttemptOutcome.Refused;
@@ -52,7 +59,11 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
         {
             outcome = await TrySendAsync(http, route, destination);
             Count(http, destination, outcome);
-            if (outcome == AttemptOutcome.Answered || http.Response.HasStarted || http.RequestAborted.IsCancellationRequested)
+            if (
+                outcome == AttemptOutcome.Answered
+                || http.Response.HasStarted
+                || http.RequestAborted.IsCancellationRequested
+            )
                 return (null, false);
             if (!attempts.TryContinue(destination, outcome))
                 return (CreateErrorResponse(outcome, http.Response.StatusCode, route), false);

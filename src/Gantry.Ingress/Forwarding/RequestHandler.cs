@@ -34,8 +34,8 @@ internal sealed class RequestHandler(
     public void Use(IngressRouteTable table, IngressConfig config)
     {
         _current = new ActiveConfiguration(table, config);
-_holder.Use(table);
-}
+        _holder.Use(table);
+    }
 
     public async Task HandleAsync(HttpContext http)
     {
@@ -214,7 +214,5 @@ _holder.Use(table);
                     )
                 )
                 .ToHashSet(StringComparer.OrdinalIgnoreCase);
-
-        
     }
 }

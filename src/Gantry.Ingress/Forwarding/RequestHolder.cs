@@ -47,7 +47,9 @@ internal sealed class RequestHolder(TimeProvider time)
             var next = await FindAsync(http, since);
 
             // The request has passed only the checks of its first route.
-            return next is { Upstream.IsPaused: false } && next.Gate == route.Gate && HasSameAuthentication(next, route) ? next : null;
+            return next is { Upstream.IsPaused: false } && next.Gate == route.Gate && HasSameAuthentication(next, route)
+                ? next
+                : null;
         }
         finally
         {

@@ -16,7 +16,8 @@ internal static class RunningRevisionQueries
     }
 
     /// <summary>Whether the release of the newest revision has failed, and is undone.</summary>
-    public static bool IsRolledBack(this Stack stack) => stack.Release is { Failure: not null } release && release.Revision == stack.Revision;
+    public static bool IsRolledBack(this Stack stack) =>
+        stack.Release is { Failure: not null } release && release.Revision == stack.Revision;
 
     public static int GetRevisionBeforeRelease(this Stack stack) =>
         stack.Release?.PreviousRevision ?? stack.LastWorkingRevision ?? stack.AppliedRevision;

@@ -132,7 +132,12 @@ public sealed record ServiceSpec(
             Container = Container.WithImage(other.Container.GetImage()),
             ImageByName = other.ImageByName,
             Build = other.Build,
-            Placement = other.Container.BuiltImage is null ? Placement : Placement with { Platform = other.Placement.Platform },
+            Placement = other.Container.BuiltImage is null
+                ? Placement
+                : Placement with
+                {
+                    Platform = other.Placement.Platform,
+                },
         };
 
     /// <summary>Returns the ports that are published on every node, and those in host mode.</summary>

@@ -86,7 +86,11 @@ public sealed record GitSource(string Stack, GitSettings Settings, byte[] Sealed
 
     /// <summary>The stored variables that hide a value which a commit has changed. Null: none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public IReadOnlyList<string>? HiddenVariables { get; init => field = value is [] ? null : value; }
+    public IReadOnlyList<string>? HiddenVariables
+    {
+        get;
+        init => field = value is [] ? null : value;
+    }
 
     /// <summary>Returns it after a commit was read, without the waits and problems of the last one. That ends a build in progress.</summary>
     public GitSource WithCommit(GitCommit commit) =>
@@ -96,7 +100,9 @@ public sealed record GitSource(string Stack, GitSettings Settings, byte[] Sealed
             HasNewSettings = false,
             Wait = null,
             Refusal = null,
-            FetchFailure = null, VariableAttempt = FindOpenAttempt(), Build = Build is null ? null : Build with { Stage = CommitBuildStage.Ended },
+            FetchFailure = null,
+            VariableAttempt = FindOpenAttempt(),
+            Build = Build is null ? null : Build with { Stage = CommitBuildStage.Ended },
         };
 
     /// <summary>Returns it after a change of what its commit is read with, so that a poll reads that again at once.</summary>
@@ -136,7 +142,11 @@ public sealed record ImageWait(IReadOnlyList<string> Images, string Reason, Date
 
 /// <summary>A change of variables that an image is built from. It is released with the commit, after the build.</summary>
 /// <param name="RunningCommit">The hash of the commit that ran when it was made; null if the last commit did not run.</param>
-public sealed record VariableAttempt(IReadOnlyList<string> Names, string? RunningCommit, IReadOnlyList<string> AcceptedDangers)
+public sealed record VariableAttempt(
+    IReadOnlyList<string> Names,
+    string? RunningCommit,
+    IReadOnlyList<string> AcceptedDangers
+)
 {
     /// <summary>Why it was not released; null while it may be.</summary>
     public string? Problem { get; init; }

@@ -16,7 +16,11 @@ public sealed record StackEnvironment(string Stack, byte[] SealedVariables, int 
     /// Null: none.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public IReadOnlyList<string>? NotApplied { get; init => field = value is [] ? null : value; }
+    public IReadOnlyList<string>? NotApplied
+    {
+        get;
+        init => field = value is [] ? null : value;
+    }
 
     byte[] IEncryptedObject.Ciphertext => SealedVariables;
 

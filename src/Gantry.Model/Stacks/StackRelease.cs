@@ -1,5 +1,5 @@
-using System.Text.Json.Serialization;
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 using Gantry.Model.Services;
 
 namespace Gantry.Model.Stacks;
@@ -46,7 +46,11 @@ public sealed record StackRelease(int Revision, DateTimeOffset StartedAt)
 
     /// <summary>The stored variables whose new values a rollback leaves unapplied. Null: none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public IReadOnlyList<string>? ChangedVariables { get; init => field = value is [] ? null : value; }
+    public IReadOnlyList<string>? ChangedVariables
+    {
+        get;
+        init => field = value is [] ? null : value;
+    }
 
     /// <summary>Why the stack is rolled back. Null while it is not.</summary>
     public ReleaseFailure? Failure { get; init; }

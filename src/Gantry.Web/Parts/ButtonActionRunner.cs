@@ -146,7 +146,9 @@ public sealed class ButtonActionRunner(
         );
         return await dialog.Result is { Canceled: false }
             && await RunChangeAsync(
-                preview.Plan.IsEmpty ? $"Stored. No service of {preview.Plan.Stack} is updated." : $"Deploying {preview.Plan.Stack}.",
+                preview.Plan.IsEmpty
+                    ? $"Stored. No service of {preview.Plan.Stack} is updated."
+                    : $"Deploying {preview.Plan.Stack}.",
                 command ?? DeployCommand,
                 change.ExpectETag(preview.Plan.FromTag)
             );

@@ -135,7 +135,12 @@ public sealed class CommitStatusTests
     [Theory]
     [InlineData("${TAG}", "TAG=v3", "${TAG}", "TAG=v4")]
     [InlineData("${TAG:-v3}", "", "${TAG:-v4}", "")]
-    public async Task A_commit_is_not_green_while_a_stored_variable_hides_its_change(string first, string firstFile, string second, string secondFile)
+    public async Task A_commit_is_not_green_while_a_stored_variable_hides_its_change(
+        string first,
+        string firstFile,
+        string second,
+        string secondFile
+    )
     {
         var api = new CommitStatusApi();
         await using var shop = await StartAsync(api);

@@ -68,7 +68,11 @@ public sealed class AmendmentTests
         await shop.ChangeAsync(Variable, "1");
         await shop.ChangeAsync(OtherVariable, "1");
 
-        Assert.Equal(["0 1 1", "0 1 1"], shop.Cluster.RunningContainers("shop_web").Select(web => $"{web.GetVariable(Files)} {web.GetVariable(Variable)} {web.GetVariable(OtherVariable)}"));
+        Assert.Equal(
+            ["0 1 1", "0 1 1"],
+            shop.Cluster.RunningContainers("shop_web")
+                .Select(web => $"{web.GetVariable(Files)} {web.GetVariable(Variable)} {web.GetVariable(OtherVariable)}")
+        );
     }
 
     [Fact]
@@ -89,7 +93,10 @@ public sealed class AmendmentTests
         await using var shop = await StartAsync();
         var file = Assert.Single((await shop.Cluster.CallAsync(StackApi.GetFiles.Bind("shop"))).Files);
         var edited = file with { Content = $"# a comment\n{file.Content}" };
-        var request = new DeployRequest(new Bundle([edited], [], new Dictionary<string, string>(), [])) { KeepsFiles = true };
+        var request = new DeployRequest(new Bundle([edited], [], new Dictionary<string, string>(), []))
+        {
+            KeepsFiles = true,
+        };
 
         await shop.Cluster.CallAsync(StackApi.Deploy.Bind("shop", request));
 
@@ -119,7 +126,11 @@ public sealed class AmendmentTests
         await cluster.DeployAsync("shop", Compose(17));
 
         foreach (var older in (int[])[15, 16])
-            Assert.Contains("--accept downgrade:shop_db", (await cluster.DeployAsync("shop", Compose(older), exitCode: ExitCode.Error)).Error, StringComparison.Ordinal);
+            Assert.Contains(
+                "--accept downgrade:shop_db",
+                (await cluster.DeployAsync("shop", Compose(older), exitCode: ExitCode.Error)).Error,
+                StringComparison.Ordinal
+            );
         var rollback = await cluster.RunAsync("stack rollback shop");
         Assert.Equal(["postgres:17", "16"], Describe());
 
@@ -127,15 +138,18 @@ public sealed class AmendmentTests
         Assert.Equal(["postgres:16", "16"], Describe());
 
         string?[] Describe() =>
-            [cluster.Nodes[0].State!.FindService("shop", "db")!.Container.Image, Assert.Single(cluster.RunningContainers("shop_web")).GetVariable("V")];
+            [
+                cluster.Nodes[0].State!.FindService("shop", "db")!.Container.Image,
+                Assert.Single(cluster.RunningContainers("shop_web")).GetVariable("V"),
+            ];
 
         static string Compose(int version) =>
             $$$"""
-            services:
-              web: {image: 'sim:runs', environment: {V: {{{version}}} }}
-              db: {image: 'postgres:{{{version}}}', volumes: ['data:/var/lib/postgresql/data'], x-gantry: {backup: {schedule: 'off'} }}
-            volumes: {data: {}}
-            """;
+                services:
+                  web: {image: 'sim:runs', environment: {V: {{{version}}} }}
+                  db: {image: 'postgres:{{{version}}}', volumes: ['data:/var/lib/postgresql/data'], x-gantry: {backup: {schedule: 'off'} }}
+                volumes: {data: {}}
+                """;
     }
 
     [Theory]
@@ -147,8 +161,14 @@ public sealed class AmendmentTests
         await using var cluster = await TestCluster.StartAsync();
         cluster.WriteFile(".env", dotenv);
 
-        await cluster.DeployAsync("shop", "services: {web: {image: 'sim:runs', x-gantry: {ingress: {host: shop.test, port: 80, maintenance: '${M:-false}'}}}}");
+        await cluster.DeployAsync(
+            "shop",
+            "services: {web: {image: 'sim:runs', x-gantry: {ingress: {host: shop.test, port: 80, maintenance: '${M:-false}'}}}}"
+        );
 
-        Assert.Equal(isOn, (await cluster.RunAsync("status -p shop")).Out.Contains("(maintenance)", StringComparison.Ordinal));
+        Assert.Equal(
+            isOn,
+            (await cluster.RunAsync("status -p shop")).Out.Contains("(maintenance)", StringComparison.Ordinal)
+        );
     }
 }

@@ -36,7 +36,10 @@ public sealed class ChangeSequenceTests
                 expected[kind] = value;
             commit = kind == Files ? value : commit;
             Assert.Equal(expected, shop.Read());
-            Assert.True(!followsGit || shop.IsGreen(commit) == (expected[Files] == commit), $"Commit {commit}, after {kind}={value}");
+            Assert.True(
+                !followsGit || shop.IsGreen(commit) == (expected[Files] == commit),
+                $"Commit {commit}, after {kind}={value}"
+            );
         }
     }
 

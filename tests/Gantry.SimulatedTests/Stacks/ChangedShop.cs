@@ -59,7 +59,9 @@ internal sealed class ChangedShop(FollowedShop shop, bool followsGit, string set
                 break;
         }
 
-        await Cluster.AdvanceUntilAsync(() => Cluster.Nodes[0].State!.GetDeployments("shop").All(d => d.State != DeploymentState.Running));
+        await Cluster.AdvanceUntilAsync(() =>
+            Cluster.Nodes[0].State!.GetDeployments("shop").All(d => d.State != DeploymentState.Running)
+        );
         await Cluster.AdvanceAsync(TimeSpan.FromSeconds(12));
     }
 
@@ -95,7 +97,8 @@ internal sealed class ChangedShop(FollowedShop shop, bool followsGit, string set
         var image = new SimulatedImage
         {
             Content = content,
-            ByEnvironment = variables => variables.Values.Append(content).Any(IsBad) ? VersionedApp.Unhealthy : VersionedApp.Healthy,
+            ByEnvironment = variables =>
+                variables.Values.Append(content).Any(IsBad) ? VersionedApp.Unhealthy : VersionedApp.Healthy,
         };
         Cluster.Nodes[0].Engine.AddRemoteImage("app:main", image);
 

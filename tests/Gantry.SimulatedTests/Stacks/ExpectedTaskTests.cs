@@ -1,3 +1,4 @@
+using Gantry.Testing.Cli;
 using Gantry.Cli.Output;
 using Gantry.Manager.Orchestration.Endpoints;
 using Gantry.SimulatedTests.Simulation;
@@ -43,5 +44,9 @@ public sealed class ExpectedTaskTests
         ExpectedTaskRules.ExpectsTask(cluster.Nodes[0].State!, cluster.Nodes[0].State!.FindService("shop", "web")!);
 
     private static Task<CliResult> DeployAsync(TestCluster cluster, string image, int exitCode = ExitCode.Ok) =>
-        cluster.DeployAsync("shop", $"services: {{web: {{image: '{image}', restart: always, volumes: [/uploads]}}}}", exitCode: exitCode);
+        cluster.DeployAsync(
+            "shop",
+            $"services: {{web: {{image: '{image}', restart: always, volumes: [/uploads]}}}}",
+            exitCode: exitCode
+        );
 }

@@ -50,7 +50,7 @@ public sealed class PageReleaseTests : PageTest
         await Revision(2).GetByRole(AriaRole.Button, new() { Name = "What changed" }).ClickAsync();
         await Page.GetByText("service db: environment: ~VERSION").WaitForAsync();
         await Revision(1).GetByRole(AriaRole.Button, new() { Name = "Roll back to this" }).ClickAsync();
-await ConfirmAsync("Deploy");
+        await ConfirmAsync("Deploy");
         await Revision(3).GetByText("current").WaitForAsync();
 
         await Browser.OpenAsync("deploy/shop");
@@ -66,11 +66,12 @@ await ConfirmAsync("Deploy");
         await file.FillAsync(Shop.Replace("0 3 * * *", "0 4 * * *", StringComparison.Ordinal));
         await Button("Deploy 1 change").ClickAsync();
         await Button("Roll back").ClickAsync();
-await ConfirmAsync("Deploy");
+        await ConfirmAsync("Deploy");
         await Browser.OpenAsync("stacks/shop?tab=history");
         await Revision(5).GetByText("current").WaitForAsync();
         await Revision(3).GetByRole(AriaRole.Button, new() { Name = "Roll back and run its jobs" }).ClickAsync();
-await Page.RunAndWaitForRequestAsync(() => ConfirmAsync("Deploy"),
+        await Page.RunAndWaitForRequestAsync(
+            () => ConfirmAsync("Deploy"),
             request => request.Url.EndsWith("runJobs=true", StringComparison.Ordinal)
         );
         await Revision(6).GetByText("current").WaitForAsync();
@@ -120,7 +121,7 @@ await Page.RunAndWaitForRequestAsync(() => ConfirmAsync("Deploy"),
             .First.WaitForAsync();
         await Browser.OpenAsync("");
         await Button("Roll back").ClickAsync();
-await ConfirmAsync("Deploy");
+        await ConfirmAsync("Deploy");
 
         await Server.WaitUntilAsync(
             token => Server.IsInServiceAsync("crashing", token),

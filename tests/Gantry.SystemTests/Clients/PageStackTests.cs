@@ -258,7 +258,7 @@ public sealed class PageStackTests : PageTest
         await Page.GetByText("MODE must be live").First.WaitForAsync();
         await Browser.OpenAsync("stacks/shop?tab=releases");
         await Button("Roll back to this").ClickAsync();
-await ConfirmAsync("Deploy");
+        await ConfirmAsync("Deploy");
 
         await Page.GetByText("Rollback to revision 1").WaitForAsync();
         await State("running").WaitForAsync();

@@ -232,7 +232,9 @@ public sealed class RequestHandlerTests : IAsyncLifetime
 
     private void Expect(IngressRoute route, bool isExpected, params string[] tasks)
     {
-        var config = new IngressConfig([new IngressBackendService("shop", "web", [route], tasks) { ExpectsTask = isExpected }]);
+        var config = new IngressConfig([
+            new IngressBackendService("shop", "web", [route], tasks) { ExpectsTask = isExpected },
+        ]);
         _handler.Use(_tables.Build(config), config);
     }
 

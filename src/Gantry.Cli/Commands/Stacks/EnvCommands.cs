@@ -56,8 +56,10 @@ internal static class EnvCommands
                 }
 
                 foreach (var (name, value) in context.Get(quiet) ? [] : inputs.NotApplied?.ToList() ?? [])
-                        context.Printer.WriteLine($"# Not applied: {TerminalTextSanitizer.Sanitize(value is null ? $"the removal of {name}" : FormatLine(name, value))}");
-                    return ExitCode.Ok;
+                    context.Printer.WriteLine(
+                        $"# Not applied: {TerminalTextSanitizer.Sanitize(value is null ? $"the removal of {name}" : FormatLine(name, value))}"
+                    );
+                return ExitCode.Ok;
             });
     }
 

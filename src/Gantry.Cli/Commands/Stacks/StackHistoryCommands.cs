@@ -1,8 +1,8 @@
-using Gantry.Client;
 using System.CommandLine;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Output;
+using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
@@ -102,17 +102,23 @@ internal static class StackHistoryCommands
             .With(shared.Common.Accept)
             .WithChangeOptions(shared)
             .WithAction(shared, async (context, ct) =>
-                {
-                    var rollback = StackApi
-                        .RollBack.Bind(await findStack(context, ct))
-                        .WithQuery("revision", context.Get(revision))
-                        .WithQuery("runJobs", context.Get(runJobs));
-                    return await ConfirmAsync(context, rollback, ct) ? await new ChangeSubmitter(context).RunAsync(rollback, ct) : ExitCode.Error;
-                });
+            {
+                var rollback = StackApi
+                    .RollBack.Bind(await findStack(context, ct))
+                    .WithQuery("revision", context.Get(revision))
+                    .WithQuery("runJobs", context.Get(runJobs));
+                return await ConfirmAsync(context, rollback, ct)
+                    ? await new ChangeSubmitter(context).RunAsync(rollback, ct)
+                    : ExitCode.Error;
+            });
     }
 
     // A script that rolls back is in a hurry, so only a danger stops it.
-    private static async Task<bool> ConfirmAsync(CommandContext context, ApiRequest<StackChangeResponse> rollback, CancellationToken ct)
+    private static async Task<bool> ConfirmAsync(
+        CommandContext context,
+        ApiRequest<StackChangeResponse> rollback,
+        CancellationToken ct
+    )
     {
         if (!context.IsInteractive || context.IsDryRun || context.Get(context.Common.Yes))
             return true;

@@ -154,11 +154,7 @@ internal sealed class ImportHandler(
     {
         var request = new DeployRequest(stack.Bundle, Message: $"Imported by operation {attempt.Operation.Id}");
         var import = new DeployInput(request, new DeployCause.Import());
-        for (
-            var count = 1;
-            await stacks.DeployAsync(stack.Name, import, attempt.Caller, ct) is { } problem;
-            count++
-        )
+        for (var count = 1; await stacks.DeployAsync(stack.Name, import, attempt.Caller, ct) is { } problem; count++)
         {
             if (count == MaxDeploys)
                 throw new NodeOperationException($"Stack {stack.Name} did not start in Gantry: {problem}");

@@ -73,7 +73,15 @@ internal sealed class S3StoreHandler(StateStore store, StackDeployer stacks, Res
             Labels = new Dictionary<string, string> { [OwnerLabel] = resource.Id },
         };
         await attempt.LogAsync($"Deploying stack {resource.Name}. Follow it with 'gantry ps {resource.Name}'.", ct);
-        if (await stacks.DeployAsync(resource.Name, new DeployInput(request, new DeployCause.Upload()), attempt.Caller, ct) is { } problem)
+        if (
+            await stacks.DeployAsync(
+                resource.Name,
+                new DeployInput(request, new DeployCause.Upload()),
+                attempt.Caller,
+                ct
+            ) is
+            { } problem
+        )
             throw new NodeOperationException($"Stack {resource.Name} did not start: {problem}");
 
         await CreateBucketAsync(resource.Spec.S3!, key, ct);

@@ -1,5 +1,5 @@
-using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.State;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
@@ -17,8 +17,20 @@ internal static class SecretVersionSelector
     public static StackSpec SelectVersions(
         Snapshot state,
         StackSpec stack,
-        IReadOnlyList<EncryptedSecretValue> pendingValues, bool isAmendment = false) {
-        var declared = new Lazy<DeclaredStack>(() => DeclaredStack.Read(state, stack.Name)); return stack with { Services = [.. stack.Services.Select(service => WithVersions(service, (kind, grant) => GetVersion(service, kind, grant)))] };
+        IReadOnlyList<EncryptedSecretValue> pendingValues,
+        bool isAmendment = false
+    )
+    {
+        var declared = new Lazy<DeclaredStack>(() => DeclaredStack.Read(state, stack.Name));
+        return stack with
+        {
+            Services =
+            [
+                .. stack.Services.Select(service =>
+                    WithVersions(service, (kind, grant) => GetVersion(service, kind, grant))
+                ),
+            ],
+        };
 
         int GetVersion(ServiceSpec service, SecretKind kind, SecretOrConfigMount grant)
         {

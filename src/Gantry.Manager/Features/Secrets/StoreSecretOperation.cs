@@ -100,7 +100,11 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher ciphe
             var service in SecretConsumerFinder.FindServices(context.Tx.State, encrypted.Kind, encrypted.Name).ToList()
         )
         {
-            if (service.FileSpec.Container.GetGrants(newest.Kind).All(g => g.Source != newest.Name || g.Version == newest.Version))
+            if (
+                service
+                    .FileSpec.Container.GetGrants(newest.Kind)
+                    .All(g => g.Source != newest.Name || g.Version == newest.Version)
+            )
                 continue;
             var next = service with
             {

@@ -17,7 +17,8 @@ namespace Gantry.Manager.Features.Sources;
 internal sealed class CommitDeployer(
     StateStore store,
     CommitReader reader,
-    DeployStackOperation deploy, DeployCommitter committer,
+    DeployStackOperation deploy,
+    DeployCommitter committer,
     ProjectFileStore projectFiles,
     ControlOperationExecutor executor,
     ImageDigestLookup images,
@@ -57,7 +58,10 @@ internal sealed class CommitDeployer(
         if (store.Current.IsPreview(source.Stack))
             call = call with { AcceptedKinds = PreviewDangers };
 
-        call = call with { AcceptedDangers = [.. call.AcceptedDangers, .. source.FindOpenAttempt()?.AcceptedDangers ?? []] };
+        call = call with
+        {
+            AcceptedDangers = [.. call.AcceptedDangers, .. source.FindOpenAttempt()?.AcceptedDangers ?? []],
+        };
         var files = await reader.ReadAsync(source, checkout, ct);
         ThrowIfEnvFileIsNotAccepted(source, files);
         if (checkout.IsRebuild && files is { Stack: not null, Images.ByService.Count: 0 })
@@ -141,7 +145,8 @@ internal sealed class CommitDeployer(
             waits: call.IsUnattended && source.Settings.ImageTimeout != TimeSpan.Zero
         );
         var hidden = reader.ListHiddenVariables(source, files);
-        var mayBeSame = call.IsUnattended && files.Stack is not null && hidden is [] && source.FindOpenAttempt() is null;
+        var mayBeSame =
+            call.IsUnattended && files.Stack is not null && hidden is [] && source.FindOpenAttempt() is null;
         if (mayBeSame && await input.IsSameAsAsync(source.Input, ct))
             return await executor.RunAsync(StoreOnly, call, ct);
 
@@ -162,7 +167,7 @@ internal sealed class CommitDeployer(
         {
             if (PrepareSource(context) is not { } stored)
                 return CreateConflict(source.Stack);
-            var outcome = committer.Apply(context, resolved.Value);
+            var outcome = committer.Commit(context, resolved.Value);
             if (!outcome.IsRefusal)
                 Record(context.Tx, stored, cause, outcome);
             return outcome;
@@ -180,17 +185,23 @@ internal sealed class CommitDeployer(
             !files.Images.HasLostImage(context.Tx.State) && prepare(context) is { } stored
                 ? stored.WithCommit(commit) with
                 {
-                    Input = input.ToRecord(context, stored.Input, commit), HiddenVariables = hidden,
+                    Input = input.ToRecord(context, stored.Input, commit),
+                    HiddenVariables = hidden,
                 }
                 : null;
     }
 
     private static DeployCause.Commit WithAttempt(DeployCause.Commit cause, GitSource source, GitCommit commit) =>
         source.FindOpenAttempt() is { } attempt
-            ? cause with { Variables = attempt.Names, RunsIn = attempt.RunningCommit == commit.Id ? source.Revision : null }
+            ? cause with
+            {
+                Variables = attempt.Names,
+                RunsIn = attempt.RunningCommit == commit.Id ? source.Revision : null,
+            }
             : cause;
 
-    private static void Record(Transaction tx, GitSource source, DeployCause.Commit cause, StackChangeOutcome outcome) {
+    private static void Record(Transaction tx, GitSource source, DeployCause.Commit cause, StackChangeOutcome outcome)
+    {
         var commit = source.Commit!;
         tx.SetApplied(source.Stack, cause.Variables, isApplied: true);
         if (outcome is StackChangeOutcome.DeploymentStarted started)
@@ -205,7 +216,8 @@ internal sealed class CommitDeployer(
         tx.Put(
             source with
             {
-                Revision = tx.State.FindNewestRevision(source.Stack)?.GetFilesRevision(), VariableAttempt = null,
+                Revision = tx.State.FindNewestRevision(source.Stack)?.GetFilesRevision(),
+                VariableAttempt = null,
                 Warnings = SourcePoller.Summarize(outcome.WarningGroups),
             }
         );

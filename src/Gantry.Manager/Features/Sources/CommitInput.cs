@@ -44,13 +44,17 @@ internal sealed class CommitInput(
     }
 
     /// <summary>Returns the cause of its deploy, with the images that it needs.</summary>
-    public DeployCause.Commit ToCause() => new() { Images = _found, AwaitedImages = waits ? [.. ListAbsent(store.Current)] : null };
+    public DeployCause.Commit ToCause() =>
+        new() { Images = _found, AwaitedImages = waits ? [.. ListAbsent(store.Current)] : null };
 
     /// <summary>Takes the answers that its deploy has got from the registries.</summary>
     public void SetImages(ImageLookupResults found) => _found = found;
 
     /// <summary>Returns the input to store, with the images that are now older than their build contexts.</summary>
-    public SourceInput ToRecord(ChangeContext context, SourceInput? last, GitCommit commit) => files with { Digests = Digests,
+    public SourceInput ToRecord(ChangeContext context, SourceInput? last, GitCommit commit) =>
+        files with
+        {
+            Digests = Digests,
             Builds =
             [
                 .. files.Builds.Select(build =>

@@ -75,7 +75,11 @@ internal sealed class CommitReader(StateStore store, DataKeyCipher cipher, Check
     )
     {
         var (state, settings) = (store.Current, source.Settings);
-        var variables = cipher.AddPreviewVariables(state, preview, cipher.OpenAppliedVariables(state, source.Stack, tried: source.FindOpenAttempt()?.Names));
+        var variables = cipher.AddPreviewVariables(
+            state,
+            preview,
+            cipher.OpenAppliedVariables(state, source.Stack, tried: source.FindOpenAttempt()?.Names)
+        );
         var options = new ComposeFileOptions(
             settings.Files ?? [],
             settings.EnvFiles ?? [],

@@ -114,12 +114,16 @@ internal sealed class CommitStatusClient(string token, TimeProvider time)
             CommitOutcome.Skipped or CommitOutcome.Removed or CommitOutcome.Replaced => isGitLab ? "canceled" : "error",
             CommitOutcome.Refused
             or CommitOutcome.Failed
-            or CommitOutcome.RolledBack or CommitOutcome.Hidden or CommitOutcome.Unrecognized
+            or CommitOutcome.RolledBack
+            or CommitOutcome.Hidden
+            or CommitOutcome.Unrecognized
             or _ => isGitLab ? "failed" : "failure",
         };
 
     // Everyone who can see the repository reads this text, so it quotes neither files nor logs.
-    private static string Describe(CommitStatus status) => status.Outcome switch {
+    private static string Describe(CommitStatus status) =>
+        status.Outcome switch
+        {
             CommitOutcome.Pending => "Deploying, or waiting for an image",
             CommitOutcome.Deployed => "Deployed",
             CommitOutcome.Refused => "Refused. 'gantry source inspect' shows why",
@@ -127,7 +131,9 @@ internal sealed class CommitStatusClient(string token, TimeProvider time)
             CommitOutcome.Skipped => "Not deployed: another change took its place",
             CommitOutcome.Removed => "Not deployed: its preview was removed",
             CommitOutcome.Replaced => "No longer runs: a user has deployed other files or images",
-            CommitOutcome.Hidden => string.Concat($"A stored variable hides the new value of {status.Variables}".Take(MaxDescriptionLength)),
+            CommitOutcome.Hidden => string.Concat(
+                $"A stored variable hides the new value of {status.Variables}".Take(MaxDescriptionLength)
+            ),
             CommitOutcome.Failed or CommitOutcome.Unrecognized or _ =>
                 "The release failed. 'gantry source inspect' shows why",
         };

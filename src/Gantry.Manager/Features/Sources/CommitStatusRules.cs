@@ -42,7 +42,10 @@ internal static class CommitStatusRules
             ?.Format(server: "");
 
     private static CommitStatus ToStatus(GitSource source, CommitOutcome outcome) =>
-        new(source.Commit!.Id, outcome) { Variables = outcome == CommitOutcome.Hidden ? string.Join(", ", source.HiddenVariables!) : null };
+        new(source.Commit!.Id, outcome)
+        {
+            Variables = outcome == CommitOutcome.Hidden ? string.Join(", ", source.HiddenVariables!) : null,
+        };
 
     private static CommitOutcome FindOutcome(Snapshot state, GitSource source)
     {
@@ -60,14 +63,17 @@ internal static class CommitStatusRules
             "failed" => CommitOutcome.Failed,
             "outdated" => CommitOutcome.Pending,
             "deploying" when last?.Commit is not null => CommitOutcome.Pending,
-            _ when source.HiddenVariables is not null && SourceStateReader.HasCommit(state, source) => CommitOutcome.Hidden,
+            _ when source.HiddenVariables is not null && SourceStateReader.HasCommit(state, source) =>
+                CommitOutcome.Hidden,
             _ => FindOutcomeAfterChange(state, source),
         };
     }
 
     private static CommitOutcome FindOutcomeAfterChange(Snapshot state, GitSource source)
     {
-        var known = HasFinalStatus(source) ? source.Reporting!.Posted!.Outcome : GetOwnOutcome(state, source.Stack, source.Commit!.Id);
+        var known = HasFinalStatus(source)
+            ? source.Reporting!.Posted!.Outcome
+            : GetOwnOutcome(state, source.Stack, source.Commit!.Id);
         if (known is not (CommitOutcome.Deployed or CommitOutcome.Hidden))
             return known;
 

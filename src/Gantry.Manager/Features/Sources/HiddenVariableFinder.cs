@@ -24,5 +24,6 @@ internal static class HiddenVariableFinder
         ?? bundle
             .ComposeFiles.Select(file => Regex.Match(file.Content, $@"(?<!\$)\$\{{{Regex.Escape(name)}:?-([^}}]*)\}}"))
             .LastOrDefault(match => match.Success)
-            ?.Groups[1].Value;
+            ?.Groups[1]
+            .Value;
 }

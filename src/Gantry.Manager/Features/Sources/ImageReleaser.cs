@@ -1,9 +1,9 @@
-using Gantry.Model.Deployments;
-using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Stacks;
+using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.State;
+using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
@@ -29,7 +29,11 @@ internal static class ImageReleaser
         foreach (var (_, check) in released)
             tx.Put(check with { Tried = check.Digest, TriedRevision = number });
         var (running, files) = (DeclaredStack.Read(tx.State, name), tx.State.FindRunningRevision(name)!);
-        var pinned = KeptServices.Add(tx.State, new StackSpec(name, [], files.Networks, files.Volumes), [.. running.Services.Select(service => Pin(service.FileSpec, released))]);
+        var pinned = KeptServices.Add(
+            tx.State,
+            new StackSpec(name, [], files.Networks, files.Volumes),
+            [.. running.Services.Select(service => Pin(service.FileSpec, released))]
+        );
         var images = released.GroupBy(
             entry => entry.Service.Container.Image,
             entry => entry.Service.Name,
@@ -46,7 +50,11 @@ internal static class ImageReleaser
             RollbackTo = null,
             ChangedVariables = null,
         };
-        context.BeginRelease(stack, StackAmendment.Mark(next, files, running), $"New image {string.Join("; ", images)}");
+        context.BeginRelease(
+            stack,
+            StackAmendment.Mark(next, files, running),
+            $"New image {string.Join("; ", images)}"
+        );
     }
 
     // Of images that have failed together, any may be the cause, and the others may not work without it.
@@ -67,7 +75,11 @@ internal static class ImageReleaser
 
     private static ServiceSpec Pin(ServiceSpec spec, List<(Service Service, ImageCheck Check)> released) =>
         released.Find(entry => IsUpdatedWith(spec, entry.Service)).Check is { } check
-            ? spec with { ImageByName = false, Container = spec.Container with { ImageDigest = check.Digest } }
+            ? spec with
+            {
+                ImageByName = false,
+                Container = spec.Container with { ImageDigest = check.Digest },
+            }
             : spec;
 
     // A job with the same image that must complete first is the service's migration.
@@ -86,7 +98,9 @@ internal static class ImageReleaser
             return "Another deployment was running.";
         var isChosenByHand =
             SourceStateReader.FindLastRelease(state, stack.Name) is { Kind: DeploymentTrigger.Rollback }
-            || state.GetServices(stack.Name).Any(service => service is { Overrides.Image: not null, FileSpec.ImageUpdate: not null });
+            || state
+                .GetServices(stack.Name)
+                .Any(service => service is { Overrides.Image: not null, FileSpec.ImageUpdate: not null });
         return isChosenByHand ? "A deploy would undo changes that were made by hand." : null;
     }
 }

@@ -1,7 +1,7 @@
-using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.Sources.Previews;
+using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -155,7 +155,8 @@ internal sealed class SourcePoller(
     // The commit still runs, with the values from before.
     private static GitSource RefuseVariables(Transaction tx, GitSource source, DateTimeOffset now)
     {
-        var message = $"The change of {string.Join(", ", source.VariableAttempt!.Names)} was not deployed to stack {source.Stack}. See why with: gantry source inspect {source.Stack}";
+        var message =
+            $"The change of {string.Join(", ", source.VariableAttempt!.Names)} was not deployed to stack {source.Stack}. See why with: gantry source inspect {source.Stack}";
         tx.AddEvent(new ClusterEvent(now, SourceEventType.Refused, message) { Stack = source.Stack });
         tx.Put(source);
         return source;

@@ -150,14 +150,18 @@ internal sealed class SourceRoutes(StateStore store, SourceOperations sources, S
         {
             PostsStatuses = source.Reporting is not null,
             StatusProblem = source.Reporting?.Problem,
-            IsBuilding = source.Build is { Stage: CommitBuildStage.Building } || (source.FindOpenAttempt() is not null && name is not ("paused" or "unreachable")),
+            IsBuilding =
+                source.Build is { Stage: CommitBuildStage.Building }
+                || (source.FindOpenAttempt() is not null && name is not ("paused" or "unreachable")),
             BuildJob = source.FindBuildJob(),
             IsAccepted =
                 source
                     is {
                         Commit: not null,
                         Refusal: null,
-                        Wait: null, VariableAttempt: null, Build: null or { Stage: CommitBuildStage.Ended }
+                        Wait: null,
+                        VariableAttempt: null,
+                        Build: null or { Stage: CommitBuildStage.Ended }
                     },
             DeploymentId = state
                 .GetDeployments(source.Stack)

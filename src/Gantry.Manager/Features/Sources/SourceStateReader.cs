@@ -43,7 +43,9 @@ internal static class SourceStateReader
     public static bool HasCommit(Snapshot state, GitSource source) =>
         state.FindRunningRevision(source.Stack) is { DiffersFromFiles: false } running
         && running.GetFilesRevision() == source.Revision
-        && state.GetServices(source.Stack).All(service => service is { Overrides.Image: null } or { OneOffOf: not null });
+        && state
+            .GetServices(source.Stack)
+            .All(service => service is { Overrides.Image: null } or { OneOffOf: not null });
 
     /// <summary>Returns the last deploy or rollback of a stack; null if none is stored.</summary>
     public static Deployment? FindLastRelease(Snapshot state, string stack) =>
@@ -91,20 +93,29 @@ internal static class SourceStateReader
             return ("held", $"The stack was changed by hand. To undo that: gantry source sync {stack.Name}");
         if (SourceConditions.FindOutdatedBuild(state, source) is { } build)
             return ("outdated", $"{build.Message}\n{build.Fix}");
-        return SourceConditions.FindHiddenVariables(source) is { } hidden ? ("held", $"{hidden.Message} {hidden.Fix}") : ("current", null);
+        return SourceConditions.FindHiddenVariables(source) is { } hidden
+            ? ("held", $"{hidden.Message} {hidden.Fix}")
+            : ("current", null);
     }
 
     /// <returns>The failed release of the commit; null if there is none, or it had no rollback and has recovered.</returns>
     private static Deployment? FindFailure(Snapshot state, GitSource source)
     {
-        var releases = state.GetDeployments(source.Stack).Where(d => d is { Service: null, Kind: DeploymentTrigger.Deploy }).ToList();
+        var releases = state
+            .GetDeployments(source.Stack)
+            .Where(d => d is { Service: null, Kind: DeploymentTrigger.Deploy })
+            .ToList();
 
         // The release that has interrupted that of the commit decides for both.
         var own = releases.FindLast(d => d.ToRevision == source.Revision);
         var deciding = releases.SkipWhile(d => d != own).FirstOrDefault(d => d.State != DeploymentState.Superseded);
         if (deciding is not { State: DeploymentState.Failed })
             return null;
-        var services = state.GetServices(source.Stack).Where(service => service is { IsRemoved: false, OneOffOf: null });
-        return HasCommit(state, source) && services.All(service => SourceConditions.HasRecovered(state, service)) ? null : deciding;
+        var services = state
+            .GetServices(source.Stack)
+            .Where(service => service is { IsRemoved: false, OneOffOf: null });
+        return HasCommit(state, source) && services.All(service => SourceConditions.HasRecovered(state, service))
+            ? null
+            : deciding;
     }
 }

@@ -47,7 +47,11 @@ internal sealed partial class ChangeVariablesOperation(
         var before = cipher.OpenVariables(state, change.ForPreviews ? StackPreview.GetEnvironmentName(name) : name);
         return report with
         {
-            Warnings = [.. report.Warnings, .. OldValueFinder.FindWarnings(before, VariableChanges.Apply(change, before))],
+            Warnings =
+            [
+                .. report.Warnings,
+                .. OldValueFinder.FindWarnings(before, VariableChanges.Apply(change, before)),
+            ],
         };
     }
 
@@ -79,7 +83,13 @@ internal sealed partial class ChangeVariablesOperation(
     {
         var state = executor.State;
         var before = cipher.OpenAppliedVariables(state, name);
-        if ((StackAdmissionChecks.ValidateName(name) ?? Validate(change, [.. before.Keys, .. state.GetEnvironment(name).NotApplied ?? []])) is { } invalid)
+        if (
+            (
+                StackAdmissionChecks.ValidateName(name)
+                ?? Validate(change, [.. before.Keys, .. state.GetEnvironment(name).NotApplied ?? []])
+            ) is
+            { } invalid
+        )
             return executor.Refuse(new StackChangeOutcome.Rejected(invalid), call);
 
         var revision = state.FindRunningRevision(name);
@@ -91,7 +101,13 @@ internal sealed partial class ChangeVariablesOperation(
             return await executor.RunAsync(context => StoreForFirstDeploy(context, name, change), call, ct);
 
         var request = new DeployRequest(bundle!, Message: $"Change of {FormatNames(change)}") { KeepsFiles = true };
-        var report = await deploy.RunAsync(name, new DeployInput(request, new DeployCause.VariableChange(revision, change)), condition, call, ct);
+        var report = await deploy.RunAsync(
+            name,
+            new DeployInput(request, new DeployCause.VariableChange(revision, change)),
+            condition,
+            call,
+            ct
+        );
         return WithFallbackNote(report, change, bundle!);
     }
 
@@ -100,7 +116,10 @@ internal sealed partial class ChangeVariablesOperation(
         if (context.Tx.State.FindRunningRevision(name) is not null)
             return new StackChangeOutcome.Conflict($"Stack '{name}' was deployed meanwhile. Try again.");
         VariableChanges.Store(context, cipher, name, change);
-        return new StackChangeOutcome.Unchanged(name, $"Stack {name} is not deployed yet. Its first deploy will use the variables.");
+        return new StackChangeOutcome.Unchanged(
+            name,
+            $"Stack {name} is not deployed yet. Its first deploy will use the variables."
+        );
     }
 
     private static StackChangeReport WithFallbackNote(
@@ -150,9 +169,15 @@ internal sealed partial class ChangeVariablesOperation(
     }
 
     /// <param name="bundle">The files of the running revision; null if the stack is not deployed.</param>
-    private static string? FindProblem(Stack? stack, Bundle? bundle, Dictionary<string, string> before, Dictionary<string, string> after) {
-if (stack is null || bundle is null)
- return null;
+    private static string? FindProblem(
+        Stack? stack,
+        Bundle? bundle,
+        Dictionary<string, string> before,
+        Dictionary<string, string> after
+    )
+    {
+        if (stack is null || bundle is null)
+            return null;
         var changed = StoredVariableExtensions.ListDifferences(before, after);
         if (stack.Origin.IsGenerated)
             return $"Stack '{stack.Name}' has no compose file. Change its environment with 'gantry service update --env-add'.";
@@ -170,5 +195,4 @@ if (stack is null || bundle is null)
 
     [GeneratedRegex(@"\A[A-Za-z_][A-Za-z0-9_.-]{0,127}\z")]
     private static partial Regex NameRegex();
-
-    }
+}

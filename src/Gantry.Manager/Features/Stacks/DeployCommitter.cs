@@ -1,5 +1,3 @@
-using Gantry.Model.Api;
-using Gantry.Wire;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
@@ -9,11 +7,13 @@ using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Stacks;
 
@@ -27,12 +27,14 @@ internal sealed class DeployCommitter(
 {
     /// <summary>Whether another revision runs than the one that a change was made from, or that has other files now.</summary>
     public static bool IsReplaced(Snapshot state, StackRevision read) =>
-        state.FindRunningRevision(read.Stack) is not { } running || running.Number != read.Number || !running.Bundle.SequenceEqual(read.Bundle);
+        state.FindRunningRevision(read.Stack) is not { } running
+        || running.Number != read.Number
+        || !running.Bundle.SequenceEqual(read.Bundle);
 
     /// <summary>
     /// Applies the deploy to a transaction. Pure: the same context and request give the same changes.
     /// </summary>
-    public StackChangeOutcome Apply(ChangeContext context, ResolvedDeploy deploy)
+    public StackChangeOutcome Commit(ChangeContext context, ResolvedDeploy deploy)
     {
         var (state, request, name) = (context.Tx.State, deploy.Prepared, deploy.Prepared.Stack.Name);
         if (request.Cause is DeployCause.Amendment amendment && IsReplaced(state, amendment.Base))
@@ -40,7 +42,9 @@ internal sealed class DeployCommitter(
         switch (request.Cause)
         {
             case DeployCause.Redeploy when state.FindStack(name)!.IsStopped:
-                return new StackChangeOutcome.Rejected($"Stack '{name}' is stopped. Start it with 'gantry stack start {name}', and then redeploy it.");
+                return new StackChangeOutcome.Rejected(
+                    $"Stack '{name}' is stopped. Start it with 'gantry stack start {name}', and then redeploy it."
+                );
             case DeployCause.VariableChange change:
                 return ChangeVariables(context, deploy, change);
             default:
@@ -48,7 +52,11 @@ internal sealed class DeployCommitter(
         }
     }
 
-    private StackChangeOutcome ChangeVariables(ChangeContext context, ResolvedDeploy deploy, DeployCause.VariableChange cause)
+    private StackChangeOutcome ChangeVariables(
+        ChangeContext context,
+        ResolvedDeploy deploy,
+        DeployCause.VariableChange cause
+    )
     {
         var (state, name) = (context.Tx.State, cause.Base.Stack);
         var outcome = Apply(context, deploy.Prepared);
@@ -59,13 +67,20 @@ internal sealed class DeployCommitter(
         var isStopped = state.FindStack(name)!.IsStopped;
         var isBuiltHere = builds != "" && !isStopped && VariableChanges.FindBuilder(state, cause.Base) is not null;
         if (isBuiltHere && deploy.Call.IsDryRun)
-            outcome = outcome.WithWarnings([new(WarningGroup.Status, [$"The cluster builds {builds} first, and then releases its last commit with the new values."])]);
+            outcome = outcome.WithWarnings([
+                new(
+                    WarningGroup.Status,
+                    [$"The cluster builds {builds} first, and then releases its last commit with the new values."]
+                ),
+            ]);
         else if (isStopped || builds != "")
         {
             // The deploy was only tried, because the caller must be allowed to make it.
             context.Tx.Reset();
             VariableChanges.Store(context, cipher, name, cause.Change);
-            return isBuiltHere ? VariableChanges.RequestBuild(context, cause, deploy.Call.AcceptedDangers) : ReportStored(name, isStopped, builds);
+            return isBuiltHere
+                ? VariableChanges.RequestBuild(context, cause, deploy.Call.AcceptedDangers)
+                : ReportStored(name, isStopped, builds);
         }
 
         VariableChanges.Store(context, cipher, name, cause.Change);
@@ -80,12 +95,18 @@ internal sealed class DeployCommitter(
                 : $"Nothing was deployed, because the image of {builds} must be built with the new values. Run 'gantry up' in the project's folder, or 'gantry source sync {name}' for a repository."
         );
 
+    /// <summary>The part of <see cref="Commit"/> that all causes share.</summary>
     public StackChangeOutcome Apply(ChangeContext context, PreparedStackDeployment request)
     {
         var tx = context.Tx;
 
         // The versions come first: the pinner looks for a running container with the very same spec.
-        var versioned = SecretVersionSelector.SelectVersions(tx.State, request.Stack, request.Secrets, isAmendment: request.Amendment is not null);
+        var versioned = SecretVersionSelector.SelectVersions(
+            tx.State,
+            request.Stack,
+            request.Secrets,
+            isAmendment: request.Amendment is not null
+        );
         var spec = ImageDigestPinner.Pin(tx.State, request with { Stack = versioned });
         if (request.Run is not null)
             return CheckAdmission(tx.State, spec, request)
@@ -117,20 +138,33 @@ internal sealed class DeployCommitter(
         ]);
     }
 
-    private static DeployStepResult<PreparedStackDeployment> AddRunningServices(DeclaredStack before, PreparedStackDeployment request)
+    private static DeployStepResult<PreparedStackDeployment> AddRunningServices(
+        DeclaredStack before,
+        PreparedStackDeployment request
+    )
     {
         if (request.Amendment is not { } amendment)
         {
             var kept = new KeptServices(before, request.Stack, request.IsPartial);
             if (kept.FindProblem() is { } problem)
                 return new StackChangeOutcome.Rejected(problem);
-            return request with { Stack = kept.Merge(), KeptServices = kept.Names, Notes = [kept.Describe(), .. request.Notes] };
+            return request with
+            {
+                Stack = kept.Merge(),
+                KeptServices = kept.Names,
+                Notes = [kept.Describe(), .. request.Notes],
+            };
         }
 
         // A running service may have privileges that the files, which were checked, do not give it.
         var spec = amendment.Apply(before, request.Stack);
-        var known = request.Stack.Services.Concat(before.Services.Select(service => service.FileSpec)).Select(CanonicalJson.ComputeHash);
-        if (spec.Services.ExceptBy(known, CanonicalJson.ComputeHash).ToList() is [_, ..] mixed && request.Caller.CheckDeploy(before.State, spec with { Services = mixed }) is { } forbidden)
+        var known = request
+            .Stack.Services.Concat(before.Services.Select(service => service.FileSpec))
+            .Select(CanonicalJson.ComputeHash);
+        if (
+            spec.Services.ExceptBy(known, CanonicalJson.ComputeHash).ToList() is [_, ..] mixed
+            && request.Caller.CheckDeploy(before.State, spec with { Services = mixed }) is { } forbidden
+        )
             return forbidden;
         return request with { Stack = spec, KeptServices = amendment.ListKept(spec) };
     }
@@ -173,7 +207,17 @@ internal sealed class DeployCommitter(
     private static StackRevision CreateRevision(ChangeContext context, int number, PreparedStackDeployment request)
     {
         var (state, spec) = (context.Tx.State, request.Stack);
-        var revision = new StackRevision(spec.Name, number, request.Bundle, spec.Services, spec.Networks, spec.Volumes, context.Now, context.Actor.Name, request.Prune)
+        var revision = new StackRevision(
+            spec.Name,
+            number,
+            request.Bundle,
+            spec.Services,
+            spec.Networks,
+            spec.Volumes,
+            context.Now,
+            context.Actor.Name,
+            request.Prune
+        )
         {
             IsRetentionApproved = request.ApprovesRetention(state),
             KeptServices = request.KeptServices is [] ? null : request.KeptServices,
@@ -186,7 +230,9 @@ internal sealed class DeployCommitter(
                 _ => null,
             },
         };
-        return request.Amendment is { } amendment ? StackAmendment.Mark(revision, amendment.Cause.Base, DeclaredStack.Read(state, spec.Name)) : revision;
+        return request.Amendment is { } amendment
+            ? StackAmendment.Mark(revision, amendment.Cause.Base, DeclaredStack.Read(state, spec.Name))
+            : revision;
     }
 
     private static Stack WithRequest(Snapshot state, Stack stack, PreparedStackDeployment request)
@@ -202,12 +248,20 @@ internal sealed class DeployCommitter(
 
         // Unlike new files, an amendment starts nothing that a user has stopped.
         if (request.Amendment is not null)
-            return stack.IsDown ? next with { Claims = StackResourceClaimCollector.CollectWithoutEndpoints(spec) } : next;
+            return stack.IsDown
+                ? next with
+                {
+                    Claims = StackResourceClaimCollector.CollectWithoutEndpoints(spec),
+                }
+                : next;
         return next with
         {
             IsStopped = false,
             IsDown = false,
-            StoppedServices = [.. request.KeptServices.Where(name => stack.Stops(name) && (request.IsPartial || !stack.IsStopped))],
+            StoppedServices =
+            [
+                .. request.KeptServices.Where(name => stack.Stops(name) && (request.IsPartial || !stack.IsStopped)),
+            ],
             IsRemoved = false,
             RemovesVolumes = false,
         };

@@ -1,4 +1,3 @@
-using Gantry.Wire;
 using Gantry.Compose.Projects;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
@@ -9,6 +8,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Stacks;
 
@@ -20,14 +20,21 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
     public DeployStepResult<ParsedDeploy> Read(string name, DeployInput input)
     {
         var (state, (request, cause)) = (store.Current, input);
-        var deployed = (cause as DeployCause.Amendment)?.Base ?? (request.KeepsFiles ? state.FindNewestRevision(name) : null);
-        var problem = StackAdmissionChecks.ValidateName(name) ?? ValidateRequest(request) ?? ValidateSelection(deployed, request);
+        var deployed = (cause as DeployCause.Amendment)?.Base
+            ?? (request.KeepsFiles ? state.FindNewestRevision(name) : null);
+        var problem = StackAdmissionChecks.ValidateName(name)
+            ?? ValidateRequest(request)
+            ?? ValidateSelection(deployed, request);
         if (problem is not null)
             return new StackChangeOutcome.Rejected(problem);
 
         var last = deployed is null ? OpenLastBundle(state, name) : cipher.OpenBundle(deployed);
         if (deployed is not null)
-            request = request with { Bundle = MergeBundles(request.Bundle, last!), Prune = request.Prune && deployed.Prune };
+            request = request with
+            {
+                Bundle = MergeBundles(request.Bundle, last!),
+                Prune = request.Prune && deployed.Prune,
+            };
         request = request with { Bundle = WithStoredVariables(state, name, request.Bundle, cause) };
 
         var outcome = Parse(state, name, request);
@@ -38,7 +45,9 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
             return StackChangeOutcome.Rejected.FromProblems(problems);
 
         var parsed = new ParsedDeploy(
-            deployed is null ? request : UploadedImageSelector.WithoutOutdatedImages(state, compose.Stack, request, deployed),
+            deployed is null
+                ? request
+                : UploadedImageSelector.WithoutOutdatedImages(state, compose.Stack, request, deployed),
             compose,
             deployed,
             state.GetEnvironment(name).Version
@@ -74,7 +83,10 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
         var after = result.Value.Compose.Stack;
         var before = Parse(state, after.Name, new DeployRequest(last!)) is ComposeReadOutcome.ParsedCompose read
             ? new EndpointDefaults(state, read.Stack).Apply()
-            : after with { Services = [] };
+            : after with
+            {
+                Services = [],
+            };
         return result.Value with { Amendment = new StackAmendment(cause, before, after) };
     }
 
@@ -102,7 +114,9 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
         var (request, stack) = (parsed.Request, parsed.Compose.Stack);
         var (edits, warning) = FileEditRules.Apply(state, stack, last, request);
         var followsCommit =
-            parsed.Cause is DeployCause.Commit && state.FindByName<GitSource>(stack.Name)?.Revision == state.FindNewestRevision(stack.Name)?.GetFilesRevision();
+            parsed.Cause is DeployCause.Commit
+            && state.FindByName<GitSource>(stack.Name)?.Revision
+                == state.FindNewestRevision(stack.Name)?.GetFilesRevision();
         var loss =
             request.KeepsFiles || last is null || followsCommit
                 ? null
@@ -192,7 +206,8 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
         var hasOverride =
             bundle is not null && bundle.ComposeFiles.Any(file => DefaultComposeFileNames.IsOverride(file.Path));
         return new DeployInputs(
-            cipher.OpenAppliedVariables(state, stack), builds,
+            cipher.OpenAppliedVariables(state, stack),
+            builds,
             [
                 .. state
                     .Nodes.Where(node => !node.HasNoWorker)
@@ -258,7 +273,8 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
     private static string? ValidateSelection(StackRevision? deployed, DeployRequest request) =>
         request switch
         {
-            _ when deployed is { IsPartial: true } => $"The last deploy of stack '{deployed.Stack}'  covered only some services, so its stored files do not describe the others. Deploy from the project's folder; --resolve-image always gets the newest images.",
+            _ when deployed is { IsPartial: true } =>
+                $"The last deploy of stack '{deployed.Stack}'  covered only some services, so its stored files do not describe the others. Deploy from the project's folder; --resolve-image always gets the newest images.",
             { KeepsFiles: true, Bundle.Selection: not null } => "keepsFiles cannot be used with a selection.",
             { Run: not null, Bundle.Selection: not { Names: [_], Except: null } } =>
                 "run needs a selection of exactly one service.",

@@ -28,12 +28,10 @@ internal sealed class DeployResolver(
     ProjectFileStore files
 )
 {
-    
     public async Task<DeployStepResult<ResolvedDeploy>> ResolveAsync(
         ParsedDeploy deploy,
         StackEtagPrecondition condition,
         RequestContext call,
-        
         CancellationToken ct
     )
     {
@@ -72,7 +70,10 @@ internal sealed class DeployResolver(
         var prepared = Prepare(stack, request, condition, call.Caller) with
         {
             VariablesVersion = deploy.VariablesVersion,
-            EndsEdits = deploy.EndsEdits, Cause = deploy.Cause, Amendment = deploy.Amendment, HasNewFiles = deploy.HasNewFiles,
+            EndsEdits = deploy.EndsEdits,
+            Cause = deploy.Cause,
+            Amendment = deploy.Amendment,
+            HasNewFiles = deploy.HasNewFiles,
             Images = found,
             Warnings = [new("image_lookup", found.Warnings), .. compose.Warnings, .. project.Warnings],
             Notes =
@@ -101,12 +102,20 @@ internal sealed class DeployResolver(
     }
 
     /// <exception cref="ImageMissingException">The commit must wait for an image.</exception>
-    private async Task<ImageLookupResults> LookUpImagesAsync(ParsedDeploy deploy, IEnumerable<string> names, CancellationToken ct)
+    private async Task<ImageLookupResults> LookUpImagesAsync(
+        ParsedDeploy deploy,
+        IEnumerable<string> names,
+        CancellationToken ct
+    )
     {
         var commit = deploy.Cause as DeployCause.Commit;
-        var found =
-            commit?.Images
-            ?? await images.FindAsync(names.Concat(commit?.AwaitedImages ?? []), deploy.Compose.Stack.Name, deploy.Request.Bundle.RegistryLogins, ct);
+        var found = commit?.Images
+            ?? await images.FindAsync(
+                names.Concat(commit?.AwaitedImages ?? []),
+                deploy.Compose.Stack.Name,
+                deploy.Request.Bundle.RegistryLogins,
+                ct
+            );
         if (commit?.AwaitedImages is not null && found.Problems.Count > 0)
             throw new ImageMissingException([.. found.Problems.Keys], found.Problems.Values.First());
         return found;
@@ -177,7 +186,8 @@ internal sealed class DeployResolver(
             IsStrict = request.Strict,
             IsPartial = request.Bundle.Selection is not null,
             Run = request.Run,
-            Access = caller.Access, Caller = caller,
+            Access = caller.Access,
+            Caller = caller,
             IsScoped = caller.Stack is not null,
             BuiltImages = request.Bundle.BuiltImages,
             LocalImages = request.Bundle.LocalImages,
@@ -191,7 +201,8 @@ internal sealed class DeployResolver(
     /// brings only those that it changes.
     /// </summary>
     private async Task<IReadOnlyList<EncryptedSecretValue>> WithoutReplacedSecretsAsync(
-        ParsedDeploy deploy, IReadOnlyList<EncryptedSecretValue> values,
+        ParsedDeploy deploy,
+        IReadOnlyList<EncryptedSecretValue> values,
         CancellationToken ct
     )
     {

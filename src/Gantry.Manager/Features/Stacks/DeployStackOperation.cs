@@ -36,16 +36,28 @@ internal sealed class DeployStackOperation(
         return report with { Warnings = [.. report.Warnings, warning] };
     }
 
-    public async ValueTask<StackChangeReport> RunAsync(string name, DeployInput input, StackEtagPrecondition condition, RequestContext call, CancellationToken ct)
+    public async ValueTask<StackChangeReport> RunAsync(
+        string name,
+        DeployInput input,
+        StackEtagPrecondition condition,
+        RequestContext call,
+        CancellationToken ct
+    )
     {
         var resolved = await ResolveAsync(name, input, condition, call, ct);
         if (resolved.IsRefused)
             return executor.Refuse(resolved.Refusal, call);
-        return await CommitAsync(resolved.Value, context => committer.Apply(context, resolved.Value), ct);
+        return await CommitAsync(resolved.Value, context => committer.Commit(context, resolved.Value), ct);
     }
 
     /// <summary>Runs the steps before the transaction.</summary>
-    public async Task<DeployStepResult<ResolvedDeploy>> ResolveAsync(string name, DeployInput input, StackEtagPrecondition condition, RequestContext call, CancellationToken ct)
+    public async Task<DeployStepResult<ResolvedDeploy>> ResolveAsync(
+        string name,
+        DeployInput input,
+        StackEtagPrecondition condition,
+        RequestContext call,
+        CancellationToken ct
+    )
     {
         var read = reader.Read(name, input);
         if (read.IsRefused)
@@ -59,8 +71,12 @@ internal sealed class DeployStackOperation(
         return held is [] ? resolved : StackChangeOutcome.Rejected.FromProblems(held);
     }
 
-    /// <param name="transaction">Calls <see cref="DeployCommitter.Apply(ChangeContext, ResolvedDeploy)"/>. It must be pure.</param>
-    public async ValueTask<StackChangeReport> CommitAsync(ResolvedDeploy deploy, Func<ChangeContext, StackChangeOutcome> transaction, CancellationToken ct)
+    /// <param name="transaction">Calls <see cref="DeployCommitter.Commit"/>. It must be pure.</param>
+    public async ValueTask<StackChangeReport> CommitAsync(
+        ResolvedDeploy deploy,
+        Func<ChangeContext, StackChangeOutcome> transaction,
+        CancellationToken ct
+    )
     {
         // A dry run shows the choice of a volume's copy with its plan, so that a client can ask the user.
         var choices = await volumes.FindChoicesAsync(deploy.Prepared.Stack, ct);

@@ -40,7 +40,13 @@ internal sealed class EditStackOperation(
             );
 
         var request = new DeployRequest(edited.Bundle, Message: edited.Description) { KeepsFiles = true };
-        var report = await deploy.RunAsync(name, new DeployInput(request, new DeployCause.Edit(revision)), condition, call, ct);
+        var report = await deploy.RunAsync(
+            name,
+            new DeployInput(request, new DeployCause.Edit(revision)),
+            condition,
+            call,
+            ct
+        );
         return report with { Diff = edited.Diff };
     }
 

@@ -1,5 +1,5 @@
-using Gantry.Manager.State;
 using Gantry.Manager.Orchestration.Dangers;
+using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
@@ -32,9 +32,7 @@ internal sealed class KeptServices(DeclaredStack deployed, StackSpec covered, bo
         var revisions = state.GetRevisions(stack.Name).Reverse().ToList();
         var networks = revisions
             .SelectMany(revision => revision.Networks)
-            .Concat(
-                state.Networks.Where(network => network.Stack == stack.Name).Select(network => network.Spec)
-            )
+            .Concat(state.Networks.Where(network => network.Stack == stack.Name).Select(network => network.Spec))
             .IntersectBy(specs.SelectMany(spec => spec.Container.Networks).Select(n => n.Network), n => n.Name);
         var volumes = revisions
             .SelectMany(revision => revision.Volumes)

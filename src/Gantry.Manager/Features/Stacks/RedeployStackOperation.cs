@@ -36,7 +36,13 @@ internal sealed class RedeployStackOperation(
             KeepsFiles = true,
             Origin = stack.Origin,
         };
-        var report = await deploy.RunAsync(name, new DeployInput(request, new DeployCause.Redeploy(revision)), condition, call, ct);
+        var report = await deploy.RunAsync(
+            name,
+            new DeployInput(request, new DeployCause.Redeploy(revision)),
+            condition,
+            call,
+            ct
+        );
 
         // Of two deliveries at once, the second may have the newer image.
         if (report.Outcome is StackChangeOutcome.Conflict && DeployCommitter.IsReplaced(executor.State, revision))

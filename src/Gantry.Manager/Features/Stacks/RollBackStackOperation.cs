@@ -1,4 +1,3 @@
-using Gantry.Model.Api;
 using System.Collections.ObjectModel;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
@@ -6,6 +5,7 @@ using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Secrets;
@@ -55,7 +55,12 @@ internal sealed class RollBackStackOperation(
                     condition,
                     call.Caller
                 );
-                return outcome is StackChangeOutcome.DeploymentStarted ? outcome with { Warnings = [.. RestoreVariables(context, name), .. outcome.Warnings] } : outcome;
+                return outcome is StackChangeOutcome.DeploymentStarted
+                    ? outcome with
+                    {
+                        Warnings = [.. RestoreVariables(context, name), .. outcome.Warnings],
+                    }
+                    : outcome;
             },
             call,
             ct
@@ -71,14 +76,20 @@ internal sealed class RollBackStackOperation(
         if (state.GetEnvironment(name).Version == 0)
             return [];
         var (undone, restored) = (Read(context.Tx.Base), Read(state));
-        var changed = restored.Where(variable => undone.GetValueOrDefault(variable.Key) != variable.Value).ToDictionary();
+        var changed = restored
+            .Where(variable => undone.GetValueOrDefault(variable.Key) != variable.Value)
+            .ToDictionary();
         if (changed.Count == 0)
             return [];
         VariableChanges.Store(context, cipher, name, new ChangeVariablesRequest(changed));
-        return [$"The rollback sets these stored variables back: {string.Join(", ", changed.Keys.Order(StringComparer.Ordinal))}."];
+        return
+        [
+            $"The rollback sets these stored variables back: {string.Join(", ", changed.Keys.Order(StringComparer.Ordinal))}.",
+        ];
 
         IReadOnlyDictionary<string, string> Read(Snapshot snapshot) =>
-            cipher.OpenBundle(snapshot.FindRunningRevision(name)!).StoredVariables ?? ReadOnlyDictionary<string, string>.Empty;
+            cipher.OpenBundle(snapshot.FindRunningRevision(name)!).StoredVariables
+            ?? ReadOnlyDictionary<string, string>.Empty;
     }
 
     internal static StackChangeOutcome Apply(
@@ -129,7 +140,10 @@ internal sealed class RollBackStackOperation(
                 CreatedAt = context.Now,
                 CreatedBy = context.Actor.Name,
                 RollbackTo = number,
-                RunsJobs = request.RunsJobs, FilesOf = null, IsAmendment = false, ChangedVariables = null,
+                RunsJobs = request.RunsJobs,
+                FilesOf = null,
+                IsAmendment = false,
+                ChangedVariables = null,
             }
         );
         context.Tx.Put(
@@ -164,7 +178,7 @@ internal sealed class RollBackStackOperation(
                 .. CopyRules.FindStartWarnings(state, spec.Name),
                 .. request.RunsJobs ? [] : DescribeSkippedJobs(state, earlier),
                 .. databases.Select(database => database.DescribeKeptImage(number)),
-.. DescribeDowngrades(state, spec),
+                .. DescribeDowngrades(state, spec),
                 .. StorageVerdicts
                     .FindWarnings(DeclaredStack.Read(state, name), DeclaredStack.Read(context.Tx.State, name))
                     .Select(StorageMessages.DescribeSwitch),
@@ -174,8 +188,14 @@ internal sealed class RollBackStackOperation(
 
     private static StackChangeOutcome ReportNewest(ChangeContext context, Stack stack) =>
         stack.IsRolledBack()
-            ? new StackChangeOutcome.Rejected($"Revision {stack.Revision} of stack '{stack.Name}' has failed, and was rolled back. To try it again, repeat the change that made it.")
-            : context.ReportUnchanged(stack.Name, service: null, $"Stack '{stack.Name}' is already at revision {stack.Revision}.");
+            ? new StackChangeOutcome.Rejected(
+                $"Revision {stack.Revision} of stack '{stack.Name}' has failed, and was rolled back. To try it again, repeat the change that made it."
+            )
+            : context.ReportUnchanged(
+                stack.Name,
+                service: null,
+                $"Stack '{stack.Name}' is already at revision {stack.Revision}."
+            );
 
     private static List<DatabaseUpgrade> ListKeptDatabases(Snapshot state, StackRevision target, Request request) =>
         [
@@ -188,7 +208,14 @@ internal sealed class RollBackStackOperation(
     private static StackRevision KeepImages(StackRevision target, List<DatabaseUpgrade> databases) =>
         target with
         {
-            Services = [.. target.Services.Select(spec => databases.Find(kept => kept.Service.Name == spec.Name) is { } kept ? spec.WithImageOf(kept.Service.Spec) : spec)],
+            Services =
+            [
+                .. target.Services.Select(spec =>
+                    databases.Find(kept => kept.Service.Name == spec.Name) is { } kept
+                        ? spec.WithImageOf(kept.Service.Spec)
+                        : spec
+                ),
+            ],
             DiffersFromFiles = target.DiffersFromFiles || databases.Count > 0,
         };
 
@@ -213,7 +240,10 @@ internal sealed class RollBackStackOperation(
             var service = state.FindService(target.Name, spec.Name);
             if (service is not { IsRemoved: false, Spec.Mode.IsJob: false })
                 continue;
-            if (DatabaseUpgrade.Find(state, target.Name, spec) is null && WritableStorage.FindUpgraded(spec.Container, service) is { } storage)
+            if (
+                DatabaseUpgrade.Find(state, target.Name, spec) is null
+                && WritableStorage.FindUpgraded(spec.Container, service) is { } storage
+            )
                 yield return $"{service.FullName} returns to image {spec.Container.Image}, which may not be able to read what the "
                     + $"newer image wrote to {storage}.";
         }
@@ -272,8 +302,8 @@ internal sealed class RollBackStackOperation(
     /// <summary>A rollback, with what the nodes have reported for it.</summary>
     /// <param name="VolumesWithData">The volumes of relative mounts that a container may have changed.</param>
     internal sealed record Request(string Stack, int? Revision, bool RunsJobs, IReadOnlyList<string> VolumesWithData)
-{
-/// <summary>A database gets an older image only if they name its downgrade.</summary>
-public IReadOnlyList<string> AcceptedDangers { get; init; } = [];
-}
+    {
+        /// <summary>A database gets an older image only if they name its downgrade.</summary>
+        public IReadOnlyList<string> AcceptedDangers { get; init; } = [];
+    }
 }

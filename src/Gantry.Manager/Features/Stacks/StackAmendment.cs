@@ -47,7 +47,8 @@ internal sealed record StackAmendment(DeployCause.Amendment Cause, StackSpec Bef
     }
 
     /// <summary>Lists the running services that the files do not have, such as those of other profiles.</summary>
-    public List<string> ListKept(StackSpec amended) => [.. amended.Services.Select(spec => spec.Name).Except(_after.Keys)];
+    public List<string> ListKept(StackSpec amended) =>
+        [.. amended.Services.Select(spec => spec.Name).Except(_after.Keys)];
 
     /// <summary>Lists the services that run a built image, and whose <c>build</c> section the change alters.</summary>
     public List<string> ListOutdatedBuilds(DeclaredStack running) =>
@@ -56,7 +57,10 @@ internal sealed record StackAmendment(DeployCause.Amendment Cause, StackSpec Bef
             let before = _before.GetValueOrDefault(service.Name)?.Build
             let after = _after.GetValueOrDefault(service.Name)?.Build
             where service.FileSpec.Container.BuiltImage is not null && !PreDeployJob.Matches(service.FileSpec)
-            where before is not null && after is not null && JsonWithoutDefaults.Write(before) != JsonWithoutDefaults.Write(after)
+            where
+                before is not null
+                && after is not null
+                && JsonWithoutDefaults.Write(before) != JsonWithoutDefaults.Write(after)
             orderby service.Name
             select service.Name,
         ];
@@ -64,14 +68,16 @@ internal sealed record StackAmendment(DeployCause.Amendment Cause, StackSpec Bef
     private ServiceSpec Amend(ServiceSpec running, ServiceSpec resolved)
     {
         var (before, after) = (_before[resolved.Name], _after[resolved.Name]);
-        var amended = Merge(ToJson(before), ToJson(after), ToJson(resolved), ToJson(running)).Deserialize(JsonWithoutDefaults.GetTypeInfo<ServiceSpec>())!;
+        var amended = Merge(ToJson(before), ToJson(after), ToJson(resolved), ToJson(running))
+            .Deserialize(JsonWithoutDefaults.GetTypeInfo<ServiceSpec>())!;
         var namesImage =
             before.Container.Image != after.Container.Image
             || (Cause is DeployCause.Redeploy && running.Container.Image == after.Container.Image);
         return SecretVersionSelector.CopyVersions(namesImage ? amended.WithImageOf(resolved) : amended, resolved);
     }
 
-    private static JsonNode? ToJson(ServiceSpec spec) => JsonSerializer.SerializeToNode(spec, JsonWithoutDefaults.GetTypeInfo<ServiceSpec>());
+    private static JsonNode? ToJson(ServiceSpec spec) =>
+        JsonSerializer.SerializeToNode(spec, JsonWithoutDefaults.GetTypeInfo<ServiceSpec>());
 
     // A list counts as one setting.
     private static JsonNode? Merge(JsonNode? before, JsonNode? after, JsonNode? resolved, JsonNode? running)
@@ -96,6 +102,7 @@ internal sealed record StackAmendment(DeployCause.Amendment Cause, StackSpec Bef
         (files.Prune && running.Services.Count > files.Services.Count)
         || files.Services.Any(spec =>
             running.Find(spec.Name)?.FileSpec is not { } current
-            || FailedReleaseQueries.ComputeHashWithoutDigest(current) != FailedReleaseQueries.ComputeHashWithoutDigest(SecretVersionSelector.CopyVersions(spec, current))
+            || FailedReleaseQueries.ComputeHashWithoutDigest(current)
+                != FailedReleaseQueries.ComputeHashWithoutDigest(SecretVersionSelector.CopyVersions(spec, current))
         );
 }

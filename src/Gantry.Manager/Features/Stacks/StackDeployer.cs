@@ -11,27 +11,20 @@ namespace Gantry.Manager.Features.Stacks;
 internal sealed class StackDeployer(StateStore store, DeployStackOperation deploy, RemoveStackOperation remove)
 {
     /// <summary>Checks that the deploy would be accepted.</summary>
-    public async Task CheckAsync(
-        string stack,
-        DeployInput input,
-        Caller caller,
-        CancellationToken ct
-    ) =>
+    public async Task CheckAsync(string stack, DeployInput input, Caller caller, CancellationToken ct) =>
         ChangeResponseMapper.ThrowIfRefused(
             await deploy.RunAsync(
-                stack, input, StackEtagPrecondition.None, new RequestContext(caller, IsDryRun: true),
+                stack,
+                input,
+                StackEtagPrecondition.None,
+                new RequestContext(caller, IsDryRun: true),
                 ct
             )
         );
 
     /// <summary>Safe to repeat: it then waits for the deployment in progress, or retries one that has failed.</summary>
     /// <returns>Why the deployment failed; null if it succeeded.</returns>
-    public async Task<string?> DeployAsync(
-        string stack,
-        DeployInput input,
-        Caller caller,
-        CancellationToken ct
-    )
+    public async Task<string?> DeployAsync(string stack, DeployInput input, Caller caller, CancellationToken ct)
     {
         // An import takes over what already runs, and a new S3 store is meant to be empty.
         var call = new RequestContext(caller)

@@ -153,12 +153,16 @@ internal sealed class StackRoutes(
             (http, _) =>
             {
                 var (state, stack) = (store.Current, store.Current.ResolveStack(http.GetRouteText("name")));
-                var revision = state.FindStackRevision(stack.Name, GetRequestedRevision(http, "revision") ?? stack.Revision) ?? throw ApiProblemFactory.CreateNotFound(
+                var revision = state.FindStackRevision(
+                    stack.Name,
+                    GetRequestedRevision(http, "revision") ?? stack.Revision
+                )
+                    ?? throw ApiProblemFactory.CreateNotFound(
                         $"The compose files of stack '{stack.Name}' are not stored on the server."
                     );
                 return Task.FromResult(reader.GetFiles(revision));
             },
-("revision", "Number of the revision (default: the newest, also if its release has failed).")
+            ("revision", "Number of the revision (default: the newest, also if its release has failed).")
         );
         routes.MapRead(
             AccessLevel.Write,

@@ -22,10 +22,18 @@ internal static class StoredVariableExtensions
 
     /// <summary>Returns the variables for a deploy. One whose change has failed has the value of the running revision.</summary>
     /// <param name="tried">These have their new values all the same.</param>
-    public static Dictionary<string, string> OpenAppliedVariables(this DataKeyCipher cipher, Snapshot state, string stack, IEnumerable<string>? tried = null)
+    public static Dictionary<string, string> OpenAppliedVariables(
+        this DataKeyCipher cipher,
+        Snapshot state,
+        string stack,
+        IEnumerable<string>? tried = null
+    )
     {
         var variables = cipher.OpenVariables(state, stack);
-        if (state.GetEnvironment(stack).NotApplied is not { } names || state.FindRunningRevision(stack) is not { } running)
+        if (
+            state.GetEnvironment(stack).NotApplied is not { } names
+            || state.FindRunningRevision(stack) is not { } running
+        )
             return variables;
         var applied = cipher.OpenBundle(running).StoredVariables;
         foreach (var name in names.Except(tried ?? []))
@@ -40,7 +48,11 @@ internal static class StoredVariableExtensions
     }
 
     /// <inheritdoc cref="DeployInputs.NotApplied"/>
-    public static Dictionary<string, string?>? OpenUnappliedVariables(this DataKeyCipher cipher, Snapshot state, string stack)
+    public static Dictionary<string, string?>? OpenUnappliedVariables(
+        this DataKeyCipher cipher,
+        Snapshot state,
+        string stack
+    )
     {
         var variables = cipher.OpenVariables(state, stack);
         return state.GetEnvironment(stack).NotApplied?.ToDictionary(name => name, variables.GetValueOrDefault);

@@ -16,8 +16,11 @@ internal static class UnchangedDeployDetector
     public static bool IsSame(Snapshot state, Stack stack, PreparedStackDeployment request)
     {
         if (request.Amendment is { } amendment)
-            return !request.EndsEdits && IsSame(DeclaredStack.Read(state, stack.Name), amendment.Cause.Base, request.Stack);
-        if (ChangesStack(stack, request) || stack.IsRolledBack()
+            return !request.EndsEdits
+                && IsSame(DeclaredStack.Read(state, stack.Name), amendment.Cause.Base, request.Stack);
+        if (
+            ChangesStack(stack, request)
+            || stack.IsRolledBack()
             || state.FindStackRevision(stack.Name, stack.Revision) is not { } deployed
         )
             return false;
@@ -41,7 +44,10 @@ internal static class UnchangedDeployDetector
         || (request.Labels is { } labels && !labels.ToHashSet().SetEquals(stack.Labels));
 
     private static bool IsSame(DeclaredStack running, StackRevision files, StackSpec amended) =>
-        running.Services.Select(service => CanonicalJson.ComputeHash(service.FileSpec)).ToHashSet().SetEquals(amended.Services.Select(CanonicalJson.ComputeHash))
+        running
+            .Services.Select(service => CanonicalJson.ComputeHash(service.FileSpec))
+            .ToHashSet()
+            .SetEquals(amended.Services.Select(CanonicalJson.ComputeHash))
         && JsonWithoutDefaults.AreEqual(files.Networks, amended.Networks)
         && JsonWithoutDefaults.AreEqual(files.Volumes, amended.Volumes);
 

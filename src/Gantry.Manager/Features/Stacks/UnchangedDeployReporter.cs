@@ -19,14 +19,19 @@ namespace Gantry.Manager.Features.Stacks;
 internal static class UnchangedDeployReporter
 {
     public static StackChangeOutcome Report(ChangeContext context, Stack stack, DeployCause cause) =>
-        RepeatsNewestRevision(context.Tx.State, stack, cause) ? HandleUnchangedStack(context, stack) : new StackChangeOutcome.Unchanged(stack.Name);
+        RepeatsNewestRevision(context.Tx.State, stack, cause)
+            ? HandleUnchangedStack(context, stack)
+            : new StackChangeOutcome.Unchanged(stack.Name);
 
     // Another kind of change neither tries a failed release again, nor fails for it.
     private static bool RepeatsNewestRevision(Snapshot state, Stack stack, DeployCause cause) =>
         !stack.IsRolledBack()
         && cause switch
         {
-            DeployCause.VariableChange(_, var change) => VariableChanges.ListNames(change).Intersect(state.FindNewestRevision(stack.Name)!.ChangedVariables ?? []).Any(),
+            DeployCause.VariableChange(_, var change) => VariableChanges
+                .ListNames(change)
+                .Intersect(state.FindNewestRevision(stack.Name)!.ChangedVariables ?? [])
+                .Any(),
             DeployCause.Edit => false,
             _ => true,
         };

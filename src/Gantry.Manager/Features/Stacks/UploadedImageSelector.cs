@@ -33,7 +33,12 @@ internal static class UploadedImageSelector
     /// For a deploy that reuses stored files, keeps their uploaded image only if the service's image name is unchanged, has not
     /// been resolved in a registry, and that upload has not failed.
     /// </summary>
-    public static DeployRequest WithoutOutdatedImages(Snapshot state, StackSpec stack, DeployRequest request, StackRevision files)
+    public static DeployRequest WithoutOutdatedImages(
+        Snapshot state,
+        StackSpec stack,
+        DeployRequest request,
+        StackRevision files
+    )
     {
         var deployed = files.Services.ToDictionary(spec => spec.Name);
         var same = stack.Services.Where(IsCurrent).Select(spec => spec.Name).ToHashSet();

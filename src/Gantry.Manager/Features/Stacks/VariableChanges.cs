@@ -10,9 +10,13 @@ namespace Gantry.Manager.Features.Stacks;
 /// <summary>Stores a change of variables, in the transaction of its deploy or in its place. Pure. See decision 0098.</summary>
 internal static class VariableChanges
 {
-    public static List<string> ListNames(ChangeVariablesRequest change) => [.. (change.Set?.Keys ?? []).Union(change.Remove ?? [])];
+    public static List<string> ListNames(ChangeVariablesRequest change) =>
+        [.. (change.Set?.Keys ?? []).Union(change.Remove ?? [])];
 
-    public static Dictionary<string, string> Apply(ChangeVariablesRequest change, IReadOnlyDictionary<string, string>? before)
+    public static Dictionary<string, string> Apply(
+        ChangeVariablesRequest change,
+        IReadOnlyDictionary<string, string>? before
+    )
     {
         var after = before?.ToDictionary() ?? [];
         foreach (var (name, value) in change.Set ?? new Dictionary<string, string>())
@@ -28,8 +32,18 @@ internal static class VariableChanges
         var (tx, names) = (context.Tx, ListNames(change));
         context.StoreVariables(cipher, stack, Apply(change, cipher.OpenVariables(tx.State, stack)));
         tx.SetApplied(stack, names, isApplied: true);
-        if (tx.State.FindByName<GitSource>(stack) is { } source and ({ HiddenVariables: not null } or { VariableAttempt.Problem: not null }))
-            tx.Put(source with { HiddenVariables = source.HiddenVariables?.Except(names).ToList(), VariableAttempt = source.FindOpenAttempt() });
+        if (
+            tx.State.FindByName<GitSource>(stack)
+            is { } source
+                and ({ HiddenVariables: not null } or { VariableAttempt.Problem: not null })
+        )
+            tx.Put(
+                source with
+                {
+                    HiddenVariables = source.HiddenVariables?.Except(names).ToList(),
+                    VariableAttempt = source.FindOpenAttempt(),
+                }
+            );
     }
 
     /// <summary>Returns the source that would build the images of a revision again; null if its files are not from a commit.</summary>
@@ -38,18 +52,30 @@ internal static class VariableChanges
         if (state.FindByName<GitSource>(revision.Stack) is not { IsPaused: false, Commit: not null } source)
             return null;
         var files = revision.GetFilesRevision();
-        var isFromCommit = source.Revision == files || state.GetDeployments(revision.Stack).Any(d => d.ToRevision == files && d.Commit is not null);
+        var isFromCommit =
+            source.Revision == files
+            || state.GetDeployments(revision.Stack).Any(d => d.ToRevision == files && d.Commit is not null);
         return isFromCommit ? source : null;
     }
 
     /// <summary>Leaves a stored change to the source of the stack, which builds first, and then releases its commit.</summary>
-    public static StackChangeOutcome RequestBuild(ChangeContext context, DeployCause.VariableChange cause, IReadOnlyList<string> acceptedDangers)
+    public static StackChangeOutcome RequestBuild(
+        ChangeContext context,
+        DeployCause.VariableChange cause,
+        IReadOnlyList<string> acceptedDangers
+    )
     {
         var (tx, stack, names) = (context.Tx, cause.Base.Stack, ListNames(cause.Change));
         var source = tx.State.FindByName<GitSource>(stack)!;
         var open = source.FindOpenAttempt();
-        var runsCommit = source is { Refusal: null, Wait: null, Build: null or { Stage: CommitBuildStage.Ended } } && source.Revision == cause.Base.GetFilesRevision();
-        var attempt = new VariableAttempt([.. names.Union(open?.Names ?? [])], runsCommit ? source.Commit!.Id : open?.RunningCommit, acceptedDangers);
+        var runsCommit =
+            source is { Refusal: null, Wait: null, Build: null or { Stage: CommitBuildStage.Ended } }
+            && source.Revision == cause.Base.GetFilesRevision();
+        var attempt = new VariableAttempt(
+            [.. names.Union(open?.Names ?? [])],
+            runsCommit ? source.Commit!.Id : open?.RunningCommit,
+            acceptedDangers
+        );
         tx.SetApplied(stack, names, isApplied: false);
         tx.Put(source.RequestReread(context.Now) with { VariableAttempt = attempt });
         return new StackChangeOutcome.Unchanged(stack) { BuildingCommit = source.Commit!.Id };

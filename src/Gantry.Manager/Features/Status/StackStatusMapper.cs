@@ -83,7 +83,11 @@ internal static class StackStatusMapper
             select new ServiceUrl(
                 address.Host,
                 address.Prefix,
-                GetCertificateState(state, route.Tls, address.Host, now)) { IsInMaintenance = route.Maintenance is not null };
+                GetCertificateState(state, route.Tls, address.Host, now)
+            )
+            {
+                IsInMaintenance = route.Maintenance is not null,
+            };
         return new ServiceStatus(
             item.Name,
             item.State,

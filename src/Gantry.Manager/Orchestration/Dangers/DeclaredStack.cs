@@ -30,7 +30,14 @@ internal sealed record DeclaredStack(
             state.FindService(name, spec.Name) switch
             {
                 { } service when revision.LeavesAlone(service) => service,
-                { IsRemoved: false } service when revision.IsAmendment => MountCoverage.ToService(state, name, spec) with { Overrides = service.Overrides },
+                { IsRemoved: false } service when revision.IsAmendment => MountCoverage.ToService(
+                    state,
+                    name,
+                    spec
+                ) with
+                {
+                    Overrides = service.Overrides,
+                },
                 _ => MountCoverage.ToService(state, name, spec),
             }
         );

@@ -18,11 +18,20 @@ internal static class ExpectedTaskRules
 
     private static bool MayServeSoon(Snapshot state, Service service, ServiceTask task)
     {
-        if (!task.IsLive || task.Observed.IsUnschedulable || NodeLossTracker.FindUnreachableNode(state, task) is not null)
+        if (
+            !task.IsLive
+            || task.Observed.IsUnschedulable
+            || NodeLossTracker.FindUnreachableNode(state, task) is not null
+        )
             return false;
         if (task.IsInService)
             return !task.Observed.IsPortClosed || service.Rollout is not null || task.RestartsInARow == 1;
-        return service.Rollout is not null || (!service.IsHalted && !IsBackingOff(task) && task.Observed is not { Health: TaskHealth.Unhealthy, HasExited: false });
+        return service.Rollout is not null
+            || (
+                !service.IsHalted
+                && !IsBackingOff(task)
+                && task.Observed is not { Health: TaskHealth.Unhealthy, HasExited: false }
+            );
     }
 
     // An exit counts as a restart only when that has happened.

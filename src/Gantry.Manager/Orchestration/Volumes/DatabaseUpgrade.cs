@@ -92,7 +92,8 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
     public string GetDowngradeName() => Danger.FormatName(Danger.Downgrade, Service.FullName, Next.Container.Image);
 
     /// <summary>Whether the next image may be too old for the data. For the same tag, that holds only in a rollback.</summary>
-    public bool IsBackwards() => DescribeDowngrade() is not null || (Service.Container.Image == Next.Container.Image && HasStarted());
+    public bool IsBackwards() =>
+        DescribeDowngrade() is not null || (Service.Container.Image == Next.Container.Image && HasStarted());
 
     /// <summary>Says why a rollback to that revision leaves the database as it is.</summary>
     public string DescribeKeptImage(int revision) =>
@@ -104,7 +105,7 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
     public string? Describe()
     {
         if (FindEarlierRevision() is not null || DescribeDowngrade() is not null)
- return null;
+            return null;
         if (NeedsBackup)
             return null;
 
@@ -121,23 +122,36 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
     {
         if (!HasStarted())
             return null;
-        var risk = $"image {Next.Container.Image}, which may not be able to read what {Service.Container.Image} has written.";
-        if (FindEarlierRevision() is { } earlier && !(FindMajorVersion(Next.Container) > FindMajorVersion(Service.Container)))
-            return IsRestored(earlier) ? null : $"{Service.FullName} returns to {risk} {DescribeWayBack(State, Service, earlier)}";
-        var isLower = DatabaseImage.GetName(Next.Container) == DatabaseImage.GetName(Service.Container) && FindMajorVersion(Next.Container) < FindMajorVersion(Service.Container);
+        var risk =
+            $"image {Next.Container.Image}, which may not be able to read what {Service.Container.Image} has written.";
+        if (
+            FindEarlierRevision() is { } earlier
+            && !(FindMajorVersion(Next.Container) > FindMajorVersion(Service.Container))
+        )
+            return IsRestored(earlier)
+                ? null
+                : $"{Service.FullName} returns to {risk} {DescribeWayBack(State, Service, earlier)}";
+        var isLower =
+            DatabaseImage.GetName(Next.Container) == DatabaseImage.GetName(Service.Container)
+            && FindMajorVersion(Next.Container) < FindMajorVersion(Service.Container);
         return isLower ? $"{Service.FullName} gets the older {risk} Load a dump into a new volume instead." : null;
     }
 
     private static int? FindMajorVersion(ContainerSpec container)
     {
         var tag = container.Image.Split('@')[0].Split('/')[^1].Split(':').ElementAtOrDefault(1) ?? "";
-        return int.TryParse(tag.TrimStart('v').Split('.', '-')[0], CultureInfo.InvariantCulture, out var major) ? major : null;
+        return int.TryParse(tag.TrimStart('v').Split('.', '-')[0], CultureInfo.InvariantCulture, out var major)
+            ? major
+            : null;
     }
 
     // An image that could not be pulled, for example, has written nothing.
     private bool HasStarted()
     {
-        var tasks = State.GetTasks(Service.Id).Where(task => State.FindRevision(Service.Id, task.Revision)?.Container.Image == Service.Container.Image).ToList();
+        var tasks = State
+            .GetTasks(Service.Id)
+            .Where(task => State.FindRevision(Service.Id, task.Revision)?.Container.Image == Service.Container.Image)
+            .ToList();
         return tasks is [] || tasks.Exists(task => task.Observed.StartedAt is not null);
     }
 

@@ -61,7 +61,10 @@ internal static class SourceConditions
                 $"A commit has changed {string.Join(", ", names)}, but the stack runs with the stored value.",
                 $"To use the commit's value: gantry env rm -p {source.Stack} {first}. To keep the stored one, set it again.",
                 since: null
-            ) with { Reason = ConditionReason.NotDeclared }
+            ) with
+            {
+                Reason = ConditionReason.NotDeclared,
+            }
             : null;
 
     /// <returns>Null unless a commit waits for its images.</returns>

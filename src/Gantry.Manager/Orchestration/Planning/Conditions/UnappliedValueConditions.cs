@@ -29,13 +29,17 @@ internal static class UnappliedValueConditions
     private static IEnumerable<UnappliedValue> ListVariables(Snapshot state) =>
         from stored in state.GetAll<StackEnvironment>()
         where stored.NotApplied is not null
-        from name in stored.NotApplied!.Except(state.FindByName<GitSource>(stored.Stack)?.FindOpenAttempt()?.Names ?? [])
+        from name in stored.NotApplied!.Except(
+            state.FindByName<GitSource>(stored.Stack)?.FindOpenAttempt()?.Names ?? []
+        )
         select new UnappliedValue(stored.Stack, $"variable {name}", $"gantry env set -p {stored.Stack} {name}");
 
     private static IEnumerable<UnappliedValue> ListSecrets(Snapshot state) =>
         from secret in state.Secrets
         from stack in secret.FailedIn ?? []
-        where state.FindSecret(secret.Kind, secret.Name)?.Version == secret.Version && HasOlderVersion(state, stack, secret)
+        where
+            state.FindSecret(secret.Kind, secret.Name)?.Version == secret.Version
+            && HasOlderVersion(state, stack, secret)
         let kind = SecretKindNames.Format(secret.Kind)
         select new UnappliedValue(stack, $"{kind} {secret.Name}", $"gantry {kind} set {secret.Name}");
 

@@ -51,7 +51,10 @@ internal static class ReleasePlanner
 
     // A release covers every revision that was stored since the last round.
     private static IEnumerable<string> ListChangedVariables(Snapshot state, Stack stack) =>
-        state.GetRevisions(stack.Name).Where(revision => revision.Number > stack.AppliedRevision).SelectMany(revision => revision.ChangedVariables ?? []);
+        state
+            .GetRevisions(stack.Name)
+            .Where(revision => revision.Number > stack.AppliedRevision)
+            .SelectMany(revision => revision.ChangedVariables ?? []);
 
     private static bool IsInterrupted(Snapshot state, Stack stack) =>
         stack.Release is { Failure: null, CanRollBack: true } earlier

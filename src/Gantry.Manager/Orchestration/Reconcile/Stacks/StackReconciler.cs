@@ -124,7 +124,13 @@ internal static class StackReconciler
                 continue;
             touched.Add(
                 revision.RollbackTo is null
-                    ? DeriveService(context, stack, spec, backedUpAt ?? revision.CreatedAt, keepsOverrides: revision.IsAmendment).Id
+                    ? DeriveService(
+                        context,
+                        stack,
+                        spec,
+                        backedUpAt ?? revision.CreatedAt,
+                        keepsOverrides: revision.IsAmendment
+                    ).Id
                     : RollBackService(context, stack, spec, revision, OneTimeJobs.Contains(spec, awaited))
             );
         }
@@ -204,7 +210,10 @@ internal static class StackReconciler
     public static Service DeriveService(
         ReconcileContext context,
         Stack stack,
-        ServiceSpec spec, DateTimeOffset deployedAt, bool keepsOverrides = false)
+        ServiceSpec spec,
+        DateTimeOffset deployedAt,
+        bool keepsOverrides = false
+    )
     {
         var tx = context.Tx;
         if (tx.State.FindService(stack.Name, spec.Name) is not { } service)
@@ -231,7 +240,8 @@ internal static class StackReconciler
         return tx.PutRevised(
             service with
             {
-                FileSpec = spec, Overrides = keepsOverrides ? service.Overrides : ServiceOverrides.None,
+                FileSpec = spec,
+                Overrides = keepsOverrides ? service.Overrides : ServiceOverrides.None,
                 AutoscaledReplicas = service.Revision > 0 ? spec.Autoscale?.Clamp(service.Spec.Replicas) : null,
                 IsStopped = stack.Stops(spec.Name),
                 IsRemoved = false,
