@@ -8,10 +8,10 @@ namespace Gantry.SimulatedTests.Stacks;
 public sealed class RedeployTests
 {
     [Theory]
-    [InlineData("stack stop shop")]
-    [InlineData("service scale shop_web=0")]
-    [InlineData("service rollback shop_web")]
-    public async Task What_an_operator_has_changed_is_not_undone(string command)
+    [InlineData("stack stop shop", ExitCode.Error)]
+    [InlineData("service scale shop_web=0", ExitCode.Ok)]
+    [InlineData("service rollback shop_web", ExitCode.Ok)]
+    public async Task What_an_operator_has_changed_is_not_undone(string command, int exitCode)
     {
         await using var cluster = await TestCluster.StartAsync();
         await cluster.DeployAsync("shop", "services: {web: {image: 'sim:v1'}}");
@@ -19,7 +19,7 @@ public sealed class RedeployTests
         await cluster.RunAsync(command);
         var containers = cluster.ListContainerIds();
 
-        await cluster.RunAsync("stack redeploy shop", ExitCode.Error);
+        await cluster.RunAsync("stack redeploy shop", exitCode);
 
         Assert.Equal(containers, cluster.ListContainerIds());
     }

@@ -37,22 +37,24 @@ internal static class SecretVersionSelector
             var newest = state.FindSecret(kind, grant.Source);
             var brought = pendingValues.FirstOrDefault(value => (value.Kind, value.Name) == (kind, grant.Source));
             if (brought is not null && (newest is null || !brought.IsInitial))
-                return FindStored(state, brought)?.Version ?? GetNextVersion(state, brought);
-            var staysAsItIs = isAmendment || newest?.FailedIn?.Contains(stack.Name) is true;
-            var deployed = staysAsItIs ? FindVersion(DeclaredSpec(service.Name), kind, grant) : null;
-            return deployed ?? newest?.Version ?? 0;
+                return GetVersionFor(state, brought);
+            var deployed = isAmendment || HasFailedIn(newest, stack.Name) ? declared.Value.Find(service.Name) : null;
+            return FindVersion(deployed, kind, grant) ?? newest?.Version ?? 0;
         }
-
-        // A revision that is not applied yet has the later word.
-        ServiceSpec? DeclaredSpec(string name) => declared.Value.Find(name)?.FileSpec;
     }
+
+    private static bool HasFailedIn(StoredSecretVersion? version, string stack) =>
+        version?.FailedIn?.Contains(stack) is true;
 
     /// <summary>Gives a spec the versions that another has, which 'secret set' changes without a revision.</summary>
     public static ServiceSpec CopyVersions(ServiceSpec spec, ServiceSpec other) =>
         WithVersions(spec, (kind, grant) => FindVersion(other, kind, grant) ?? grant.Version);
 
-    private static int? FindVersion(ServiceSpec? spec, SecretKind kind, SecretOrConfigMount grant) =>
-        spec?.Container.GetGrants(kind).FirstOrDefault(own => own.Source == grant.Source)?.Version;
+    private static int? FindVersion(Service? service, SecretKind kind, SecretOrConfigMount grant) =>
+        service is null ? null : FindVersion(service.FileSpec, kind, grant);
+
+    private static int? FindVersion(ServiceSpec spec, SecretKind kind, SecretOrConfigMount grant) =>
+        spec.Container.GetGrants(kind).FirstOrDefault(own => own.Source == grant.Source)?.Version;
 
     /// <returns>One sentence for each secret or config that does not exist or belongs to another stack.</returns>
     public static IEnumerable<string> Validate(
@@ -195,6 +197,9 @@ internal static class SecretVersionSelector
             .Where(version => version.Version == current?.Version || (version.IsForCommand && encrypted.IsForCommand))
             .FirstOrDefault(version => version.Fingerprint == encrypted.Fingerprint);
     }
+
+    private static int GetVersionFor(Snapshot state, EncryptedSecretValue encrypted) =>
+        FindStored(state, encrypted)?.Version ?? GetNextVersion(state, encrypted);
 
     private static int GetNextVersion(Snapshot state, EncryptedSecretValue encrypted) =>
         (state.GetSecretVersions(encrypted.Kind, encrypted.Name).LastOrDefault()?.Version ?? 0) + 1;

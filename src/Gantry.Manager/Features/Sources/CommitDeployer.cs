@@ -54,14 +54,7 @@ internal sealed class CommitDeployer(
         CancellationToken ct
     )
     {
-        // Nobody is asked before the data of a preview is lost.
-        if (store.Current.IsPreview(source.Stack))
-            call = call with { AcceptedKinds = PreviewDangers };
-
-        call = call with
-        {
-            AcceptedDangers = [.. call.AcceptedDangers, .. source.FindOpenAttempt()?.AcceptedDangers ?? []],
-        };
+        call = WithAcceptedDangers(call, source);
         var files = await reader.ReadAsync(source, checkout, ct);
         ThrowIfEnvFileIsNotAccepted(source, files);
         if (checkout.IsRebuild && files is { Stack: not null, Images.ByService.Count: 0 })
@@ -106,6 +99,14 @@ internal sealed class CommitDeployer(
     public static StackChangeOutcome.Conflict CreateConflict(string stack) =>
         new($"Stack {stack} or its source has changed meanwhile. Try again.");
 
+    private RequestContext WithAcceptedDangers(RequestContext call, GitSource source) =>
+        call with
+        {
+            // Nobody is asked before the data of a preview is lost.
+            AcceptedKinds = store.Current.IsPreview(source.Stack) ? PreviewDangers : call.AcceptedKinds,
+            AcceptedDangers = [.. call.AcceptedDangers, .. source.FindOpenAttempt()?.AcceptedDangers ?? []],
+        };
+
     private void ThrowIfEnvFileIsNotAccepted(GitSource source, CommitFiles files)
     {
         var state = store.Current;
@@ -128,22 +129,7 @@ internal sealed class CommitDeployer(
     )
     {
         var (request, notes) = await CreateRequestAsync(source, files, call.IsDryRun, ct);
-        var (commit, stack) = (files.Checkout.Commit, files.Stack ?? new StackSpec(source.Stack, [], [], []));
-        var input = new CommitInput(
-            store,
-            images,
-            addresses.Normalize(
-                stack with
-                {
-                    Services = [.. stack.Services.ExceptBy(files.Images.ByService.Keys, spec => spec.Name)],
-                }
-            ),
-            new CommitInputHasher(files.Checkout.Root, files.Gathered.Bundle, stack).Compute(request, ct) with
-            {
-                BuiltTags = files.Images.ListTags() is [_, ..] tags ? tags : null,
-            },
-            waits: call.IsUnattended && source.Settings.ImageTimeout != TimeSpan.Zero
-        );
+        var (commit, input) = (files.Checkout.Commit, CreateInput(source, files, request, call, ct));
         var hidden = reader.ListHiddenVariables(source, files);
         var mayBeSame =
             call.IsUnattended && files.Stack is not null && hidden is [] && source.FindOpenAttempt() is null;
@@ -189,6 +175,32 @@ internal sealed class CommitDeployer(
                     HiddenVariables = hidden,
                 }
                 : null;
+    }
+
+    private CommitInput CreateInput(
+        GitSource source,
+        CommitFiles files,
+        DeployRequest request,
+        RequestContext call,
+        CancellationToken ct
+    )
+    {
+        var stack = files.Stack ?? new StackSpec(source.Stack, [], [], []);
+        return new CommitInput(
+            store,
+            images,
+            addresses.Normalize(
+                stack with
+                {
+                    Services = [.. stack.Services.ExceptBy(files.Images.ByService.Keys, spec => spec.Name)],
+                }
+            ),
+            new CommitInputHasher(files.Checkout.Root, files.Gathered.Bundle, stack).Compute(request, ct) with
+            {
+                BuiltTags = files.Images.ListTags() is [_, ..] tags ? tags : null,
+            },
+            waits: call.IsUnattended && source.Settings.ImageTimeout != TimeSpan.Zero
+        );
     }
 
     private static DeployCause.Commit WithAttempt(DeployCause.Commit cause, GitSource source, GitCommit commit) =>

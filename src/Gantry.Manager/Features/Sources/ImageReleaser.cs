@@ -1,5 +1,4 @@
 using Gantry.Manager.Changes;
-using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.State;

@@ -5,10 +5,8 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
-using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
-using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Stacks;
 

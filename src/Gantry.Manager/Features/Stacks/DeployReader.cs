@@ -20,8 +20,7 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
     public DeployStepResult<ParsedDeploy> Read(string name, DeployInput input)
     {
         var (state, (request, cause)) = (store.Current, input);
-        var deployed = (cause as DeployCause.Amendment)?.Base
-            ?? (request.KeepsFiles ? state.FindNewestRevision(name) : null);
+        var deployed = FindBase(state, name, input);
         var problem = StackAdmissionChecks.ValidateName(name)
             ?? ValidateRequest(request)
             ?? ValidateSelection(deployed, request);
@@ -57,6 +56,16 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
             HasNewFiles = HasNewFiles(request, cause, last),
         };
         return Complete(state, CompareWithLastFiles(state, parsed, last), last);
+    }
+
+    /// <returns>The revision whose files complete the request; null if it has all.</returns>
+    private static StackRevision? FindBase(Snapshot state, string name, DeployInput input)
+    {
+        if (input.Cause is DeployCause.Amendment amendment)
+            return amendment.Base;
+
+        // The editor corrects the newest files, also if they have failed.
+        return input.Request.KeepsFiles ? state.FindNewestRevision(name) : null;
     }
 
     private ComposeReadOutcome Parse(Snapshot state, string name, DeployRequest request)

@@ -21,7 +21,7 @@ internal static class UnchangedDeployDetector
         if (
             ChangesStack(stack, request)
             || stack.IsRolledBack()
-            || state.FindStackRevision(stack.Name, stack.Revision) is not { } deployed
+            || state.FindStackRevision(stack.Name, stack.Revision) is not { DiffersFromFiles: false } deployed
         )
             return false;
 

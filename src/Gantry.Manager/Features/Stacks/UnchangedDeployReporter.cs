@@ -1,6 +1,4 @@
-using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
-using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.ProjectFiles;
 using Gantry.Manager.Features.RegistryLogins;
 using Gantry.Manager.Features.Secrets;
@@ -10,7 +8,6 @@ using Gantry.Manager.State;
 using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
-using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Stacks;
@@ -18,10 +15,21 @@ namespace Gantry.Manager.Features.Stacks;
 /// <summary>Answers a deploy that changes nothing. Pure.</summary>
 internal static class UnchangedDeployReporter
 {
-    public static StackChangeOutcome Report(ChangeContext context, Stack stack, DeployCause cause) =>
-        RepeatsNewestRevision(context.Tx.State, stack, cause)
-            ? HandleUnchangedStack(context, stack)
-            : new StackChangeOutcome.Unchanged(stack.Name);
+    public static StackChangeOutcome Report(ChangeContext context, Stack stack, DeployCause cause)
+    {
+        var state = context.Tx.State;
+        if (!RepeatsNewestRevision(state, stack, cause))
+            return new StackChangeOutcome.Unchanged(stack.Name);
+
+        // An amendment leaves the update of a single service alone, but its caller wants to know whether that runs.
+        if (
+            cause is DeployCause.Amendment
+            && state.GetDeployments(stack.Name).LastOrDefault()
+                is { State: DeploymentState.Running, Service: not null } update
+        )
+            return new StackChangeOutcome.Unchanged(stack.Name) { UnderWay = update.Id };
+        return HandleUnchangedStack(context, stack);
+    }
 
     // Another kind of change neither tries a failed release again, nor fails for it.
     private static bool RepeatsNewestRevision(Snapshot state, Stack stack, DeployCause cause) =>

@@ -27,15 +27,13 @@ internal static class ReleasePlanner
         var endsRestore = revision.CreatedAt <= state.Settings.Restore?.ConfirmedAt;
         var unchanged = present.FindAll(s => !changes.ContainsKey(s.Name));
         var failing = unchanged.Where(s => changes.Count > 0 && IsFailing(state, s, now));
-        var interrupted = IsInterrupted(state, stack) ? stack.Release : null;
-        var isSettled = interrupted is null && stack.Release?.Failure is null;
         return stack with
         {
             Release = new StackRelease(revision.Number, revision.CreatedAt)
             {
                 Services = changes,
-                PreviousRevision = isSettled ? stack.AppliedRevision : stack.GetRevisionBeforeRelease(),
-                ChangedVariables = [.. (interrupted?.ChangedVariables ?? []).Union(ListChangedVariables(state, stack))],
+                PreviousRevision = FindPreviousRevision(state, stack),
+                ChangedVariables = ListChangedVariables(state, stack),
                 CanRollBack = hasWorked && revision.RollbackTo is null && !endsRestore,
                 Independent =
                 [
@@ -49,12 +47,18 @@ internal static class ReleasePlanner
         };
     }
 
-    // A release covers every revision that was stored since the last round.
-    private static IEnumerable<string> ListChangedVariables(Snapshot state, Stack stack) =>
-        state
-            .GetRevisions(stack.Name)
-            .Where(revision => revision.Number > stack.AppliedRevision)
-            .SelectMany(revision => revision.ChangedVariables ?? []);
+    private static int FindPreviousRevision(Snapshot state, Stack stack) =>
+        stack.Release?.Failure is not null || IsInterrupted(state, stack)
+            ? stack.GetRevisionBeforeRelease()
+            : stack.AppliedRevision;
+
+    // A release covers the one that it interrupts, and every revision that was stored since the last round.
+    private static List<string> ListChangedVariables(Snapshot state, Stack stack)
+    {
+        var interrupted = IsInterrupted(state, stack) ? stack.Release!.ChangedVariables : null;
+        var stored = state.GetRevisions(stack.Name).Where(revision => revision.Number > stack.AppliedRevision);
+        return [.. stored.SelectMany(revision => revision.ChangedVariables ?? []).Union(interrupted ?? [])];
+    }
 
     private static bool IsInterrupted(Snapshot state, Stack stack) =>
         stack.Release is { Failure: null, CanRollBack: true } earlier
