@@ -106,7 +106,10 @@ public sealed partial class DatabaseUpgradeTests
         await using var cluster = await StartAsync(Policy);
         await cluster.DeployAsync("shop", Compose(8, Policy));
 
-        var failed = await cluster.RunAsync(command, ExitCode.DeploymentFailed);
+        var plan = await cluster.RunAsync($"{command} --dry-run");
+        var accept = (plan.Out + plan.Error).Split("--accept ")[1].Split('\n')[0];
+
+        var failed = await cluster.RunAsync($"{command} --accept {accept}", ExitCode.DeploymentFailed);
 
         var explained = await cluster.TryRunAsync("explain shop_db");
         Assert.Contains("gantry backup restore", explained.Out, StringComparison.Ordinal);

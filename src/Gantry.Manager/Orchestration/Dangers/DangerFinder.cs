@@ -31,10 +31,15 @@ internal static class DangerFinder
 
     private static IEnumerable<SuspectedDanger> FindDowngrades(DeclaredStack before, DeclaredStack after) =>
         from service in after.Services
-        where before.Find(service.Name) is { } old && old.Container.Image != service.Container.Image
+        let old = before.Find(service.Name)
+        where old is not null && old.Container.Image != service.Container.Image && !IsAborted(old, service)
         let message = DatabaseUpgrade.Find(before.State, before.Name, service.Spec)?.DescribeDowngrade()
         where message is not null
         select new SuspectedDanger(Danger.Downgrade, service.FullName, message) { CopyId = service.Container.Image };
+
+    // An abort ends an update as its failure would, and an automatic rollback is never refused.
+    private static bool IsAborted(Service before, Service after) =>
+        after.Rollback is { IsRequested: false } && after.Rollback != before.Rollback;
 
     private static IEnumerable<SuspectedDanger> FindAbandonedData(DeclaredStack before, DeclaredStack after)
     {

@@ -96,8 +96,12 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
         DescribeDowngrade() is not null || (Service.Container.Image == Next.Container.Image && HasStarted());
 
     /// <summary>Says why a rollback to that revision leaves the database as it is.</summary>
-    public string DescribeKeptImage(int revision) =>
-        $"{Service.FullName} keeps image {Service.Container.Image}, because an older one may not be able to read its data. To go back anyway: gantry stack rollback {Service.Stack} {revision} --accept {GetDowngradeName()}";
+    public string DescribeKeptImage(int revision)
+    {
+        var wayBack = FindEarlierRevision() is { } earlier ? $" {DescribeWayBack(State, Service, earlier)}" : "";
+        return $"{Service.FullName} keeps image {Service.Container.Image}, because an older one may not be able to read its data.{wayBack} "
+            + $"To go back anyway: gantry stack rollback {Service.Stack} {revision} --accept {GetDowngradeName()}";
+    }
 
     public bool HasRecentBackup(DateTimeOffset now) => FindNewestBackup()?.At > now - RecentBackupAge;
 
