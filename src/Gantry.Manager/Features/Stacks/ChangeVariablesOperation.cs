@@ -5,7 +5,6 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
-using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Stacks;

@@ -1,5 +1,4 @@
 using Gantry.Manager.Changes;
-using Gantry.Manager.Features.ProjectFiles;
 using Gantry.Manager.Features.RegistryLogins;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Orchestration.Dangers;
