@@ -131,6 +131,14 @@ public sealed class AmendmentTests
                 (await cluster.DeployAsync("shop", Compose(older), exitCode: ExitCode.Error)).Error,
                 StringComparison.Ordinal
             );
+        var onNewVolume = await cluster.DeployAsync(
+            "shop",
+            Compose(15)
+                .Replace("'data:", "'new:", StringComparison.Ordinal)
+                .Replace("{data:", "{new:", StringComparison.Ordinal),
+            "--dry-run"
+        );
+        Assert.DoesNotContain("downgrade", onNewVolume.Out + onNewVolume.Error, StringComparison.Ordinal);
         var rollback = await cluster.RunAsync("stack rollback shop");
         Assert.Equal(["postgres:17", "16"], Describe());
 

@@ -7,7 +7,6 @@ using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
-using Gantry.Model.Events;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Wire;

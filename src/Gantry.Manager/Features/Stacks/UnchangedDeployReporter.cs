@@ -1,7 +1,4 @@
 using Gantry.Manager.Changes;
-using Gantry.Manager.Features.RegistryLogins;
-using Gantry.Manager.Features.Secrets;
-using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
 using Gantry.Model.Conditions;

@@ -2,6 +2,7 @@ using System.Globalization;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 
@@ -124,7 +125,7 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
     /// <returns>Null unless the next image is an earlier one or has a lower major version, and the present one has had the data.</returns>
     public string? DescribeDowngrade()
     {
-        if (!HasStarted())
+        if (!HasStarted() || GetsOtherStorage())
             return null;
         var risk =
             $"image {Next.Container.Image}, which may not be able to read what {Service.Container.Image} has written.";
@@ -171,13 +172,30 @@ internal sealed record DatabaseUpgrade(Snapshot State, Service Service, ServiceS
     private bool IsRestored(ServiceRevision earlier)
     {
         var startedAt = State.GetTasks(Service.Id).Max(task => task.Observed.StartedAt) ?? DateTimeOffset.MinValue;
-        var restores = State.GetUses(Service).Select(use => use.Volume.Restore).OfType<VolumeRestore>();
+        var restores = State
+            .GetUses(Service)
+            .Select(use => use.Volume.Restore)
+            .OfType<VolumeRestore>()
+            .Concat(ListFolderRestores());
         return restores.Any(restore =>
             restore.At > startedAt
             && restore.Backup is { } id
             && State.FindByName<VolumeBackup>(id)?.Revision <= earlier.Number
         );
     }
+
+    // A host folder has no record of its own.
+    private IEnumerable<VolumeRestore> ListFolderRestores() =>
+        from operation in State.GetAll<NodeOperation>()
+        where
+            operation.Restore is { IsInstalled: true, Path: null } restore
+            && (Service.HostFolders ?? []).Any(folder => restore.Volumes.Contains(folder.ExpandPath()))
+        select new VolumeRestore(operation.QueuedAt, operation.Restore!.Backup);
+
+    private bool GetsOtherStorage() =>
+        MountCoverage
+            .GetDatabaseMounts(Service)
+            .All(old => Next.Container.Mounts.Any(mount => mount.Target == old.Target && mount.Source != old.Source));
 
     private DataCopy? FindNewestBackup() =>
         DataInventory
