@@ -18,11 +18,8 @@ internal static class ExpectedTaskRules
 
     private static bool MayServeSoon(Snapshot state, Service service, ServiceTask task)
     {
-        if (
-            !task.IsLive
-            || task.Observed.IsUnschedulable
-            || NodeLossTracker.FindUnreachableNode(state, task) is not null
-        )
+        var isOnSilentNode = task.NodeId is not null && !ServingTaskSelector.IsConfirmed(state, task);
+        if (!task.IsLive || task.Observed.IsUnschedulable || isOnSilentNode)
             return false;
         if (task.IsInService)
             return !task.Observed.IsPortClosed || service.Rollout is not null || task.RestartsInARow == 1;
