@@ -178,6 +178,25 @@ public sealed class StoredVariableTests
     }
 
     [Fact]
+    public async Task A_viewer_sees_no_variable_in_a_log_before_it_is_deployed()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        cluster.AddImage("talks:1", _ => new SimulatedImage { Output = ["+ login s3cr3t-value"] });
+        await cluster.DeployAsync("shop", "services: {web: {image: 'talks:1'}}");
+        await cluster.RunAsync("stack stop shop");
+        await cluster.RunAsync("env set -p shop KEY=s3cr3t-value");
+        await cluster.RunAsync("stack start shop");
+
+        cluster.Client["GANTRY_TOKEN"] = (await cluster.RunAsync("token create v --role viewer")).Out.Trim();
+
+        Assert.Contains(
+            "login [gantry:hidden]",
+            (await cluster.RunAsync("logs shop_web")).Out,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public async Task A_viewer_sees_no_secret_in_a_log()
     {
         await using var cluster = await TestCluster.StartAsync();

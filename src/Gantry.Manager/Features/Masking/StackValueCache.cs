@@ -25,6 +25,7 @@ internal sealed class StackValueCache(DataKeyCipher cipher)
         [
             .. services.SelectMany(service => (object[])[service.FileSpec, service.Overrides]),
             .. secrets,
+            state.GetEnvironment(stack).SealedVariables,
         ];
         if (
             newest is not null
@@ -43,7 +44,7 @@ internal sealed class StackValueCache(DataKeyCipher cipher)
             ),
         ];
         var values = new StackValues(
-            canRead ? [.. revisions.Select(TryOpen).OfType<Bundle>()] : [],
+            canRead ? OpenBundles(state, stack, revisions) : [],
             specs,
             canRead ? [.. secrets.Select(TryOpen).OfType<string>()] : [],
             [.. specs.Select(spec => $"{stack}_{spec.Name}"), .. state.Nodes.Select(node => node.Name)]
@@ -51,6 +52,18 @@ internal sealed class StackValueCache(DataKeyCipher cipher)
         if (newest is not null && canRead)
             _byNewestRevision.AddOrUpdate(newest, new Entry(sources, values));
         return values;
+    }
+
+    // A build prints a new variable before any revision has it.
+    private List<Bundle> OpenBundles(Snapshot state, string stack, List<StackRevision> revisions)
+    {
+        var isReadable =
+            state.GetEnvironment(stack).SealedVariables is [_, ..] ciphertext && cipher.CanOpen(ciphertext);
+        return
+        [
+            .. revisions.Select(TryOpen).OfType<Bundle>(),
+            new Bundle([], [], isReadable ? cipher.OpenVariables(state, stack) : [], []),
+        ];
     }
 
     // A log outlives the version of a secret that its container had. A build's secrets are in no container.
