@@ -50,7 +50,9 @@ public sealed class PageDataTests : PageTest
         await Button("Show recovery key").ClickAsync();
         await Page.GetByText("gantry-recovery-1-").WaitForAsync();
         await Button("Back up now: cluster").ClickAsync();
-        await GoneAsync(Cell("none yet"));
+
+        // That of the database's volume stays.
+        await GoneAsync(Cell("none yet").Nth(1));
         Assert.Empty(await Browser.InspectAsync("recovery-key"));
         await Browser.OpenAsync("");
         await Page.GetByText("Last good backup").Locator("time").WaitForAsync();

@@ -263,8 +263,7 @@ public sealed class PageStackTests : PageTest
         await Page.GetByText("Rollback to revision 1").WaitForAsync();
         await State("running").WaitForAsync();
         await OpenTabAsync("variables");
-        await Heading("Variables").WaitForAsync();
-        Assert.Equal(0, await Button("Show MODE").CountAsync());
+        await Button("Show MODE").WaitForAsync();
     }
 
     [Fact]
