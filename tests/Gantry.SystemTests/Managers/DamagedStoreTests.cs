@@ -98,6 +98,11 @@ public sealed class DamagedStoreTests(LocalEngine engine)
     {
         var content = await File.ReadAllBytesAsync(path, ct);
         var from = (int)(content.Length * place) / 4096 * 4096;
+
+        // SQLite does not check the content of free pages.
+        const byte TableLeaf = 0x0D;
+        while (from > 0 && content[from] != TableLeaf)
+            from -= 4096;
         content.AsSpan(from, 512).Fill(0xA5);
         await File.WriteAllBytesAsync(path, content, ct);
     }

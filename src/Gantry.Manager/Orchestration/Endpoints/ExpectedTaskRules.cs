@@ -13,22 +13,26 @@ internal static class ExpectedTaskRules
         if (service.WantedReplicas == 0 || service.Spec.Mode.IsJob)
             return false;
         var tasks = state.GetTasks(service.Id).ToList();
-        return tasks.Exists(task => task.HasWorked) && tasks.Exists(task => MayServeSoon(state, service, task));
+        if (!tasks.Exists(task => task.HasWorked))
+            return false;
+
+        // An update has no live task between the failure of the new one and its rollback.
+        var live = tasks.FindAll(task => task.IsLive);
+        return service.Rollout is null
+            ? live.Exists(task => CanRun(state, task) && MayServeSoon(service, task))
+            : live is [] || live.Exists(task => CanRun(state, task));
     }
 
-    private static bool MayServeSoon(Snapshot state, Service service, ServiceTask task)
+    private static bool CanRun(Snapshot state, ServiceTask task) =>
+        !task.Observed.IsUnschedulable && (task.NodeId is null || ServingTaskSelector.IsConfirmed(state, task));
+
+    private static bool MayServeSoon(Service service, ServiceTask task)
     {
-        var isOnSilentNode = task.NodeId is not null && !ServingTaskSelector.IsConfirmed(state, task);
-        if (!task.IsLive || task.Observed.IsUnschedulable || isOnSilentNode)
-            return false;
         if (task.IsInService)
-            return !task.Observed.IsPortClosed || service.Rollout is not null || task.RestartsInARow == 1;
-        return service.Rollout is not null
-            || (
-                !service.IsHalted
-                && !IsBackingOff(task)
-                && task.Observed is not { Health: TaskHealth.Unhealthy, HasExited: false }
-            );
+            return !task.Observed.IsPortClosed || task.RestartsInARow == 1;
+        return !service.IsHalted
+            && !IsBackingOff(task)
+            && task.Observed is not { Health: TaskHealth.Unhealthy, HasExited: false };
     }
 
     // An exit counts as a restart only when that has happened.
