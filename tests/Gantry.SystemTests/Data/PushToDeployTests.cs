@@ -84,7 +84,7 @@ public sealed class PushToDeployTests : IDisposable
     {
         var docker = $"docker -H unix://{machine.Engine.SocketPath}";
         return await RunAsync(
-            $"sleep 1; {{ {docker} volume ls -q; {docker} network ls -q; {docker} images --format '{{{{.ID}}}} {{{{.Repository}}}}'; {docker} ps -a --format '{{{{.Names}}}}' | grep -v report; gantry stack ls -q; gantry secret ls -q; gantry config ls -q; gantry image ls | grep -o 'gantry.internal[^ ]*'; }} | sort"
+            $"sleep 1; {{ {docker} volume ls -q; {docker} network ls -q; {docker} images --format '{{{{.ID}}}} {{{{.Repository}}}}' | grep -v /shop/report; {docker} ps -a --format '{{{{.Names}}}}' | grep -v report; gantry stack ls -q; gantry secret ls -q; gantry config ls -q; gantry image ls | grep -o 'gantry.internal[^ ]*'; }} | sort"
         );
     }
 
