@@ -16,11 +16,16 @@ internal static class ExpectedTaskRules
         if (!tasks.Exists(task => task.HasWorked))
             return false;
 
-        // An update has no live task between the failure of the new one and its rollback.
         var live = tasks.FindAll(task => task.IsLive);
-        return service.Rollout is null
-            ? live.Exists(task => CanRun(state, task) && MayServeSoon(service, task))
-            : live is [] || live.Exists(task => CanRun(state, task));
+        if (service.Rollout is not null)
+            return live is [] || live.Exists(task => CanRun(state, task));
+
+        // After a failed update, the next round creates the task of the restored version.
+        var isRollbackDue =
+            service is { IsRollingBack: true, IsHalted: false }
+            && tasks.MaxBy(task => task.CreatedAt)!.Revision != service.Revision
+            && live.TrueForAll(task => task.Revision != service.Revision);
+        return isRollbackDue || live.Exists(task => CanRun(state, task) && MayServeSoon(service, task));
     }
 
     private static bool CanRun(Snapshot state, ServiceTask task) =>
@@ -29,11 +34,17 @@ internal static class ExpectedTaskRules
     private static bool MayServeSoon(Service service, ServiceTask task)
     {
         if (task.IsInService)
-            return !task.Observed.IsPortClosed || task.RestartsInARow == 1;
-        return !service.IsHalted
-            && !IsBackingOff(task)
-            && task.Observed is not { Health: TaskHealth.Unhealthy, HasExited: false };
+            return !task.Observed.IsPortClosed || task.RestartsInARow == 1 || IsRestored(service, task);
+        if (service.IsHalted || task.Observed is { Health: TaskHealth.Unhealthy, HasExited: false })
+            return false;
+        return !IsBackingOff(task) || IsRestored(service, task);
     }
+
+    // The failures of the version that was rolled back say nothing about it.
+    private static bool IsRestored(Service service, ServiceTask task) =>
+        service.IsRollingBack
+        && task.CreatedAt >= service.Rollback!.At
+        && task is { NotBefore: null, Observed: { LocalRestarts: null, HasExited: false } };
 
     // An exit counts as a restart only when that has happened.
     private static bool IsBackingOff(ServiceTask task) => task.RestartsInARow + (task.Observed.HasExited ? 1 : 0) > 1;
