@@ -1,7 +1,7 @@
-using Gantry.Testing.Cli;
 using Gantry.Cli.Output;
 using Gantry.Manager.Orchestration.Endpoints;
 using Gantry.SimulatedTests.Simulation;
+using Gantry.Testing.Cli;
 
 namespace Gantry.SimulatedTests.Stacks;
 
