@@ -39,7 +39,7 @@ public sealed class ClusterBackupFinder(RecoveryKey? key, Action<string> warn)
     )
     {
         var found = new List<(string Location, ClusterArchive Archive)>();
-        var clusters = (await storage.ListAsync("", ct)).GroupBy(
+        var clusters = (await ListCandidatesAsync(storage, ct)).GroupBy(
             file => FindCluster(storage.GetLocation(file.Path)),
             file => file.Path
         );
@@ -60,6 +60,23 @@ public sealed class ClusterBackupFinder(RecoveryKey? key, Action<string> warn)
                 ? $"The recovery key opens none of the newest backups: {locations}. Use the key that 'gantry backup key' printed last."
                 : $"There are backups of several clusters: {locations}. Name one of these."
         );
+    }
+
+    // The repositories of volumes have thousands of files for each backup of the cluster.
+    private static async Task<IEnumerable<StoredBackup>> ListCandidatesAsync(
+        IBackupStorage storage,
+        CancellationToken ct
+    )
+    {
+        var folders = await storage.ListFoldersAsync("", ct);
+        var isStorageOfCluster =
+            folders.Contains(BackupRepository.RootFolder) && folders.Any(folder => RandomId.TryParse(folder, out _));
+        if (!isStorageOfCluster)
+            return await storage.ListAsync("", ct);
+        var lists = await Task.WhenAll(
+            folders.Except([BackupRepository.RootFolder]).Select(folder => storage.ListAsync(folder, ct))
+        );
+        return lists.SelectMany(files => files);
     }
 
     /// <returns>Null unless the location ends in <c>CLUSTER_ID/cluster/TIME.backup</c>.</returns>

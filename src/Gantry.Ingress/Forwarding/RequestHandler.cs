@@ -28,12 +28,12 @@ internal sealed class RequestHandler(
     private readonly ForwardAuthCheck _auth = new(time);
     private readonly RequestHolder _holder = new(time);
     private readonly Lazy<ResponseCompressor> _compressor = new(() => new ResponseCompressor());
-    private volatile ActiveConfiguration _current = new(IngressRouteTable.Empty, IngressConfig.None);
+    private volatile ActiveConfiguration _current = new(IngressConfig.None);
 
     /// <summary>Replaces the route table. Requests in progress keep the previous one.</summary>
     public void Use(IngressRouteTable table, IngressConfig config)
     {
-        _current = new ActiveConfiguration(table, config);
+        _current = new ActiveConfiguration(config);
         _holder.Use(table);
     }
 
@@ -104,7 +104,7 @@ internal sealed class RequestHandler(
         RequestTarget.FromRequest(http) is { IsAmbiguous: true } target
         && target
             .GetInterpretations()
-            .Select(path => _current.Table.Find(RequestHolder.GetHostName(http.Request), path))
+            .Select(path => _holder.Table.Find(RequestHolder.GetHostName(http.Request), path))
             .Any(other =>
                 other is not null
                 && other.Prefix != route.Prefix
@@ -201,7 +201,7 @@ internal sealed class RequestHandler(
             await http.Response.Body.WriteAsync(body, http.RequestAborted);
     }
 
-    private sealed record ActiveConfiguration(IngressRouteTable Table, IngressConfig Config)
+    private sealed record ActiveConfiguration(IngressConfig Config)
     {
         public TrustedProxies? Proxies { get; } = Config.TrustedProxies.Count == 0 ? null : new(Config.TrustedProxies);
 

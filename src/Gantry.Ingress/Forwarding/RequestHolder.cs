@@ -21,6 +21,8 @@ internal sealed class RequestHolder(TimeProvider time)
     private volatile ActiveTable _current = new(IngressRouteTable.Empty);
     private int _waitingForTasks;
 
+    public IngressRouteTable Table => _current.Table;
+
     /// <summary>Replaces the route table, and wakes the requests that wait.</summary>
     public void Use(IngressRouteTable table)
     {

@@ -10,6 +10,9 @@ namespace Gantry.Model.Backups;
 public sealed record BackupRepository(string Name, string Stack, string Location, byte[] SealedAccess)
     : IEncryptedObject
 {
+    /// <summary>The folder of a backup storage that has the repositories of all clusters.</summary>
+    public const string RootFolder = "restic";
+
     /// <summary>Stands for a stack in the repository of the cluster's images and project files.</summary>
     public const string Registry = "_registry";
 

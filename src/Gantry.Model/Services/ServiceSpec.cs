@@ -126,7 +126,7 @@ public sealed record ServiceSpec(
     } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>Returns it with the image of another version, and with what was recorded about that image.</summary>
-    public ServiceSpec WithImageOf(ServiceSpec other) =>
+    public ServiceSpec CopyImageFrom(ServiceSpec other) =>
         this with
         {
             Container = Container.WithImage(other.Container.GetImage()),

@@ -1,3 +1,4 @@
+using Gantry.Worker.Volumes;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
@@ -91,6 +92,27 @@ public sealed class DefaultBackupTests
             (await cluster.RunAsync("status shop")).Out,
             StringComparison.Ordinal
         );
+    }
+
+    [Fact]
+    public async Task A_restore_that_was_killed_while_it_filled_a_host_folder_moves_the_rest()
+    {
+        await using var cluster = await StartAsync(InFolder);
+        await PassNightAsync(cluster);
+        await cluster.RunAsync("stack stop shop");
+        var snapshot = cluster["one"]
+            .State!.GetAll<VolumeBackup>()
+            .Where(backup => backup.Stack == "shop")
+            .MaxBy(backup => backup.CreatedAt)!
+            .Snapshots[0]
+            .Id;
+        var folder = cluster["one"].GetPath("/srv/db");
+        var rest = Directory.CreateDirectory(Path.Combine(folder, VolumeFolder.StagingName, snapshot));
+        await File.WriteAllTextAsync(Path.Combine(rest.FullName, "second"), "2", TestContext.Current.CancellationToken);
+
+        await cluster.RunAsync("backup restore shop --yes");
+
+        Assert.Equal(["dump.rdb", "second"], Directory.GetFileSystemEntries(folder).Select(Path.GetFileName).Order());
     }
 
     [Fact]

@@ -32,6 +32,17 @@ public sealed class ClusterBackupFinderTests : IDisposable
         await Assert.ThrowsAsync<BackupException>(() => FindAsync(key: null));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("restic")]
+    public async Task A_backup_is_found_beside_the_repositories_and_in_a_folder_of_their_name(string prefix)
+    {
+        _folder.CreateSubdirectory($"restic/{Ours}/shop/data");
+        var written = Path.GetFullPath(Write($"./{prefix}", Ours, day: 1, _key));
+
+        Assert.Equal(written, await FindAsync(_key));
+    }
+
     [Fact]
     public async Task An_earlier_key_does_not_select_an_earlier_backup()
     {

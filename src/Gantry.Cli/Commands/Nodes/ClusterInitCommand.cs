@@ -100,8 +100,7 @@ internal static class ClusterInitCommand
                 }
 
                 Validate(machines);
-                if (source is not null)
-                    await source.ThrowIfAliveAsync(context, machines.Select(machine => machine.ApiAddress), ct);
+
                 return context.IsDryRun
                     ? await PreviewAsync(context, machines, source, ct)
                     : await InitAsync(context, machines, context.Get(name), source, ct);
@@ -155,6 +154,8 @@ internal static class ClusterInitCommand
         CancellationToken ct
     )
     {
+        if (source is not null)
+            await source.ThrowIfAliveAsync(context, machines.Select(machine => machine.ApiAddress), ct);
         foreach (var (_, installer) in machines)
         {
             PrintHeading(context, installer);
@@ -177,9 +178,11 @@ internal static class ClusterInitCommand
     {
         var founder = machines[0].Installer;
         PrintHeading(context, founder);
-        await founder.InstallAsync(ct);
-        if (source is not null)
-            await source.InstallAsync(founder, ct);
+        await (
+            source is null
+                ? founder.InstallAsync(ct)
+                : source.InstallAsync(context, founder, machines.Select(machine => machine.ApiAddress), ct)
+        );
         var entry = await StartServerAsync(context, machines[0], ct);
 
         // Saved now, so that the cluster can be examined if a later machine fails.

@@ -60,14 +60,36 @@ internal sealed record RecoverySource(
         if (alive.OfType<CliContextFileEntry>().FirstOrDefault() is { } found)
             throw new CliException(
                 ExitCode.Conflict,
-                $"Cluster {Manifest.ClusterId} still answers in context {found.Name}. Nothing was changed.",
+                $"Cluster {Manifest.ClusterId} still answers in context {found.Name}. Nothing was restored.",
                 "Switch its managers off first. To rehearse beside it, use gantry server --restore with --as-copy."
             );
     }
 
-    /// <summary>Gives the machine the cluster's state, unless it has that already.</summary>
-    public async Task InstallAsync(MachineInstaller installer, CancellationToken ct)
+    /// <summary>Installs Gantry on the machine, and gives it the cluster's state, unless it has that already.</summary>
+    /// <inheritdoc cref="ThrowIfAliveAsync" path="/param|/exception"/>
+    public async Task InstallAsync(
+        CommandContext context,
+        MachineInstaller installer,
+        IEnumerable<string> ownAddresses,
+        CancellationToken ct
+    )
     {
+        // The programs are copied while the lost server has its time to answer.
+        using var cts = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var installing = installer.InstallAsync(cts.Token);
+        try
+        {
+            await ThrowIfAliveAsync(context, ownAddresses, ct);
+        }
+        catch
+        {
+            await cts.CancelAsync();
+            await installing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+
+        await installing;
+
         string?[] lines =
         [
             Credentials.AccessKeyId,

@@ -145,13 +145,13 @@ internal sealed class CommitDeployer(
         var resolved = await deploy.ResolveAsync(source.Stack, new DeployInput(request, cause), condition, call, ct);
         if (resolved.IsRefused)
             return executor.Refuse(resolved.Refusal, call) with { Warnings = notes };
-        input.SetImages(resolved.Value.Prepared.Images);
+
         var report = await deploy.CommitAsync(resolved.Value, Release, ct);
         return report with { Warnings = [.. notes, .. report.Warnings] };
 
         StackChangeOutcome Release(ChangeContext context)
         {
-            if (PrepareSource(context) is not { } stored)
+            if (PrepareSource(context, resolved.Value.Prepared.Images) is not { } stored)
                 return CreateConflict(source.Stack);
             var outcome = committer.Commit(context, resolved.Value);
             if (!outcome.IsRefusal)
@@ -161,17 +161,17 @@ internal sealed class CommitDeployer(
 
         StackChangeOutcome StoreOnly(ChangeContext context)
         {
-            if (PrepareSource(context) is not { } stored)
+            if (PrepareSource(context, input.ToCause().Images!) is not { } stored)
                 return CreateConflict(source.Stack);
             context.Tx.Put(stored);
             return new StackChangeOutcome.Unchanged(source.Stack);
         }
 
-        GitSource? PrepareSource(ChangeContext context) =>
+        GitSource? PrepareSource(ChangeContext context, ImageLookupResults found) =>
             !files.Images.HasLostImage(context.Tx.State) && prepare(context) is { } stored
                 ? stored.WithCommit(commit) with
                 {
-                    Input = input.ToRecord(context, stored.Input, commit),
+                    Input = input.ToRecord(context, stored.Input, commit, found.Digests),
                     HiddenVariables = hidden,
                 }
                 : null;

@@ -25,8 +25,6 @@ internal sealed class CommitInput(
 {
     private ImageLookupResults? _found;
 
-    private IReadOnlyDictionary<string, string> Digests => (_found ?? ImageLookupResults.None).Digests;
-
     /// <summary>Whether the commit has the files of the last one, and the registries confirm that no tag has a new image.</summary>
     public async Task<bool> IsSameAsAsync(SourceInput? last, CancellationToken ct)
     {
@@ -38,7 +36,7 @@ internal sealed class CommitInput(
         return stack
             .Services.Where(IsAlwaysPulled)
             .All(spec =>
-                Digests.TryGetValue(spec.Container.Image, out var digest)
+                _found.Digests.TryGetValue(spec.Container.Image, out var digest)
                 && (digest == last.Digests.GetValueOrDefault(spec.Container.Image) || WasReleased(spec, digest))
             );
     }
@@ -47,28 +45,37 @@ internal sealed class CommitInput(
     public DeployCause.Commit ToCause() =>
         new() { Images = _found, AwaitedImages = waits ? [.. ListAbsent(store.Current)] : null };
 
-    /// <summary>Takes the answers that its deploy has got from the registries.</summary>
-    public void SetImages(ImageLookupResults found) => _found = found;
-
     /// <summary>Returns the input to store, with the images that are now older than their build contexts.</summary>
-    public SourceInput ToRecord(ChangeContext context, SourceInput? last, GitCommit commit) =>
+    /// <param name="digests">What the registries have answered.</param>
+    public SourceInput ToRecord(
+        ChangeContext context,
+        SourceInput? last,
+        GitCommit commit,
+        IReadOnlyDictionary<string, string> digests
+    ) =>
         files with
         {
-            Digests = Digests,
+            Digests = digests,
             Builds =
             [
                 .. files.Builds.Select(build =>
                     last?.Builds.FirstOrDefault(other => other.Service == build.Service) is { } before
                         ? build with
                         {
-                            Outdated = FindOutdated(context, before, build, commit),
+                            Outdated = FindOutdated(context, before, build, commit, digests),
                         }
                         : build
                 ),
             ],
         };
 
-    private OutdatedImage? FindOutdated(ChangeContext context, SourceBuild before, SourceBuild build, GitCommit commit)
+    private OutdatedImage? FindOutdated(
+        ChangeContext context,
+        SourceBuild before,
+        SourceBuild build,
+        GitCommit commit,
+        IReadOnlyDictionary<string, string> digests
+    )
     {
         var (state, image) = (
             context.Tx.State,
@@ -81,7 +88,7 @@ internal sealed class CommitInput(
         if (before.Context == build.Context)
             return before.Outdated;
         var running = SourceConditions.FindRunningDigest(state, service);
-        var hasNewImage = service.Container.Image != image || (Digests.GetValueOrDefault(image) ?? running) != running;
+        var hasNewImage = service.Container.Image != image || (digests.GetValueOrDefault(image) ?? running) != running;
         return hasNewImage ? null : new OutdatedImage(image, running, before.Context, commit, context.Now);
     }
 

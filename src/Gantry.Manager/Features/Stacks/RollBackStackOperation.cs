@@ -212,7 +212,7 @@ internal sealed class RollBackStackOperation(
             [
                 .. target.Services.Select(spec =>
                     databases.Find(kept => kept.Service.Name == spec.Name) is { } kept
-                        ? spec.WithImageOf(kept.Service.Spec)
+                        ? spec.CopyImageFrom(kept.Service.Spec)
                         : spec
                 ),
             ],

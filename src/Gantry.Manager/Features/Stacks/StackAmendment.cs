@@ -73,7 +73,7 @@ internal sealed record StackAmendment(DeployCause.Amendment Cause, StackSpec Bef
         var namesImage =
             before.Container.Image != after.Container.Image
             || (Cause is DeployCause.Redeploy && running.Container.Image == after.Container.Image);
-        return SecretVersionSelector.CopyVersions(namesImage ? amended.WithImageOf(resolved) : amended, resolved);
+        return SecretVersionSelector.CopyVersions(namesImage ? amended.CopyImageFrom(resolved) : amended, resolved);
     }
 
     private static JsonNode? ToJson(ServiceSpec spec) =>

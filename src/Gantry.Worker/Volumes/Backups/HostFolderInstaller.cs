@@ -8,20 +8,31 @@ namespace Gantry.Worker.Volumes.Backups;
 
 /// <summary>Puts restored files in the place of a host folder. Those that it had are kept beside it.</summary>
 /// <param name="name">The path on the node.</param>
-internal sealed class HostFolderInstaller(string name, TaskRunnerContext context, TimeProvider time) : IDisposable
+/// <param name="snapshot">The ID of the snapshot that it gets.</param>
+internal sealed class HostFolderInstaller(string name, string snapshot, TaskRunnerContext context, TimeProvider time)
+    : IDisposable
 {
     private string _target = "";
     private string? _staging;
 
     private bool IsFilledInPlace => _staging == Path.Combine(_target, VolumeFolder.StagingName);
 
-    /// <returns>The folder for the download.</returns>
+    /// <summary>While the files are moved one by one, those that are left are here. A restore of the same snapshot moves the rest.</summary>
+    private string RestFolder => Path.Combine(_target, VolumeFolder.StagingName, snapshot);
+
+    /// <returns>The folder for the download; null if an interrupted restore has left the files.</returns>
     /// <exception cref="InvalidDataException">A container uses the host folder.</exception>
-    public async Task<string> PrepareAsync(CancellationToken ct)
+    public async Task<string?> PrepareAsync(CancellationToken ct)
     {
         await context.Volumes.ThrowIfUsedAsync(name, allowsTasks: false, ct);
         var path = context.HostFolders.GetPath(name).TrimEnd('/');
         _target = VolumeFolder.Locate(UnixFileSystem.GetRealPath(path) ?? path);
+
+        if (Directory.Exists(RestFolder))
+        {
+            _staging = Path.GetDirectoryName(RestFolder);
+            return null;
+        }
 
         // An empty folder may be the mount point of a new disk, which cannot be renamed.
         var isEmpty = Directory.Exists(_target) && !VolumeInspector.HasFiles(_target);
@@ -47,15 +58,20 @@ internal sealed class HostFolderInstaller(string name, TaskRunnerContext context
 
     public void Dispose()
     {
-        if (_staging is not null)
+        if (_staging is not null && !(IsFilledInPlace && Directory.Exists(RestFolder)))
             ScratchFolder.Delete(_staging);
     }
 
     private string? MoveEntries(string data)
     {
-        if (VolumeInspector.HasFiles(_target))
-            throw new InvalidDataException($"Files have appeared in {name} during the restore. Run it again.");
-        using var from = FolderHandle.Open(data);
+        if (!Directory.Exists(RestFolder))
+        {
+            if (VolumeInspector.HasFiles(_target))
+                throw new InvalidDataException($"Files have appeared in {name} during the restore. Run it again.");
+            Directory.Move(data, RestFolder);
+        }
+
+        using var from = FolderHandle.Open(RestFolder);
         using var to = FolderHandle.Open(_target);
         var (source, target, status) = (
             new FolderWriter(from),
@@ -72,6 +88,7 @@ internal sealed class HostFolderInstaller(string name, TaskRunnerContext context
         );
         foreach (var entry in from.List().Except(to.List()))
             source.Move(entry, target, entry);
+        ScratchFolder.Delete(_staging!);
         return null;
     }
 

@@ -28,11 +28,17 @@ internal sealed class VolumeRestorer(
         _volumes.Transfers.RunAsync<IReadOnlyList<string>>([.. command.Specs.Select(spec => spec.Name)], async () =>
         {
             var parts = command.Specs.Zip(command.Snapshots).ToLookup(part => HostPaths.IsPath(part.First.Name));
-            var folders = parts[true].Select(part => new HostFolderInstaller(part.First.Name, context, time)).ToList();
+            var folders = parts[true]
+                .Select(part => new HostFolderInstaller(part.First.Name, part.Second, context, time))
+                .ToList();
             try
             {
                 foreach (var (folder, (_, snapshot)) in folders.Zip(parts[true]))
-                    await DownloadAsync(snapshot, await folder.PrepareAsync(ct), ct);
+                {
+                    if (await folder.PrepareAsync(ct) is { } download)
+                        await DownloadAsync(snapshot, download, ct);
+                }
+
                 if (parts[false].Any())
                     await RestoreVolumesAsync(
                         [.. parts[false].Select(part => part.First)],

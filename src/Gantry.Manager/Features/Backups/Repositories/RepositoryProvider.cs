@@ -193,7 +193,7 @@ internal sealed class RepositoryProvider(
 
     public void Dispose() => _keyLock.Dispose();
 
-    private static string GetRoot(ClusterId cluster) => $"restic/{cluster}";
+    private static string GetRoot(ClusterId cluster) => $"{BackupRepository.RootFolder}/{cluster}";
 
     private static string GetOriginalName(string stack) => $"{stack}.original";
 
