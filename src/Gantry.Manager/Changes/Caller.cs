@@ -61,6 +61,9 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// <summary>Whether the caller is the branch of a preview, which only some allow rules apply to.</summary>
     public bool IsPreview { get; init; }
 
+    /// <summary>The caller with all roles, for a request that names a second stack; null unless it is limited to a <see cref="Stack"/>.</summary>
+    public Caller? WithAllRoles { get; init; }
+
     /// <param name="stack">The stack, or null for the whole cluster.</param>
     public AccessLevel GetAccessLevel(string? stack)
     {

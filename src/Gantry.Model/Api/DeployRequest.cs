@@ -57,6 +57,10 @@ public sealed record DeployRequest(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? UsesIgnoredOverride { get; init; }
 
+    /// <summary>The name of another stack. Each service gets the very image that the one of the same name runs there.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ImagesFrom { get; init; }
+
     /// <summary>Instead of deploying the selected service, runs this command once in a container of it. No revision is stored.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public OneOffCommandRequest? Run { get; init; }

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.NodeOperations;
 
 /// <summary>What a restore writes where.</summary>
@@ -13,4 +15,8 @@ public sealed record RestoreInput(
 {
     /// <summary>An attempt has put the files in place.</summary>
     public bool IsInstalled { get; init; }
+
+    /// <summary>The secrets that get the value of another once the data is in place: by name, the name of that other. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? CopiedSecrets { get; init; }
 }

@@ -1,10 +1,10 @@
-using Gantry.Worker.Volumes;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.SimulatedTests.Simulation;
 using Gantry.Testing;
 using Gantry.Testing.Engine;
+using Gantry.Worker.Volumes;
 
 namespace Gantry.SimulatedTests.Backups;
 

@@ -25,7 +25,7 @@ internal static class BackupRestoreCommands
         );
         var newName = TextOption.Create(
             "--as",
-            "Restore into a new volume of this name. For several volumes, the name of the stack that will use them",
+            "Restore into a new volume of this name. For a stack or several volumes, the name of the stack that gets the data",
             "NAME"
         );
         var path = TextOption.Create(
@@ -34,11 +34,26 @@ internal static class BackupRestoreCommands
             "PATH"
         );
         var node = shared.CreateNodeFilter("Node to restore to (default: the one with the current data)");
+        var copySecrets = new Option<bool>("--copy-secrets")
+        {
+            Description = "With --as, also give that stack the generated secrets that the data needs",
+        };
         return new Command(
             "restore",
             "Restore volumes from their backups. Their services restart, and the data that is replaced becomes a kept copy"
         )
-            .With(name, at, newName, path, node, shared.Common.Yes, shared.Common.DryRun, shared.Common.Detach)
+            .With(
+                name,
+                at,
+                newName,
+                path,
+                node,
+                copySecrets,
+                shared.Common.Accept,
+                shared.Common.Yes,
+                shared.Common.DryRun,
+                shared.Common.Detach
+            )
             .WithAction(shared, (context, ct) =>
             {
                 var time = TimeOptionParser.ParsePointInTime("--at", context.Get(at), context.Time.GetUtcNow());
@@ -48,17 +63,22 @@ internal static class BackupRestoreCommands
                     context.Get(newName),
                     context.Get(path),
                     context.Get(node)
-                );
+                )
+                {
+                    CopiesSecrets = context.Get(copySecrets),
+                };
 
                 // A backup that is made while the user reads the plan must not take the place of the one in it.
                 return RunAsync(
                     context,
                     plan =>
-                        BackupApi.Restore.Bind(
-                            request with
-                            {
-                                At = plan?.Volumes.Max(volume => volume.DataFrom) ?? request.At,
-                            }
+                        context.WithAnswers(
+                            BackupApi.Restore.Bind(
+                                request with
+                                {
+                                    At = plan?.Volumes.Max(volume => volume.DataFrom) ?? request.At,
+                                }
+                            )
                         ),
                     request.As is null ? "Replace the current data?" : null,
                     ct
@@ -156,7 +176,12 @@ internal static class BackupRestoreCommands
         foreach (var warning in plan.Warnings)
             printer.WriteWarning(warning);
         if (context.IsDryRun)
+        {
+            foreach (var danger in plan.Dangers ?? [])
+                printer.WriteWarning($"This change would be refused: {danger.Describe()}");
             return ExitCode.Ok;
+        }
+
         if (
             question is not null
             && !context.Get(context.Common.Yes)

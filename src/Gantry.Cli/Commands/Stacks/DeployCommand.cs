@@ -53,6 +53,7 @@ internal static class DeployCommand
             .AddToDeploy(command)
             .With(shared.Common.FileAnswers)
             .With(build.All)
+            .With(build.ImagesFrom)
             .With(
                 stack,
                 files.Services,
@@ -81,7 +82,10 @@ internal static class DeployCommand
 
         return command.WithAction(shared, async (context, ct) =>
         {
-            git.CheckCombination(context, [resolve, .. build.All, message, labels, allowEmpty, .. files.LocalOnly]);
+            git.CheckCombination(
+                context,
+                [resolve, .. build.All, build.ImagesFrom, message, labels, allowEmpty, .. files.LocalOnly]
+            );
             if (context.Get(git.Url) is { } url)
                 return await DeployFromGitAsync(context, url, ct);
 
@@ -101,6 +105,7 @@ internal static class DeployCommand
                 Labels = LabelOption.Parse(context.GetAll(labels)),
                 AllowsEmptyVolumes = context.Get(allowEmpty),
                 ChecksName = !isDocker,
+                ImagesFrom = context.Get(build.ImagesFrom),
             };
             return context.Get(planOnly) || context.IsDryRun
                 ? await PlanCommand.RunAsync(context, request, detailedExitCode: false, ct)

@@ -35,6 +35,9 @@ internal sealed class DeployRequestBuilder(
     /// <inheritdoc cref="DeployRequest.Labels"/>
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 
+    /// <inheritdoc cref="DeployRequest.ImagesFrom"/>
+    public string? ImagesFrom { get; init; }
+
     /// <inheritdoc cref="DeployRequest.AllowEmptyVolumes"/>
     public bool AllowsEmptyVolumes { get; init; }
 
@@ -120,7 +123,7 @@ internal sealed class DeployRequestBuilder(
             var bundle = await Images.AddToAsync(
                 gathered.Bundle,
                 read.Stack.Name,
-                [.. desired],
+                ImagesFrom is null ? [.. desired] : [],
                 architectures,
                 isDryRun,
                 ct
@@ -143,6 +146,7 @@ internal sealed class DeployRequestBuilder(
                 InPlace = context.Get(options.InPlace),
                 BuildInputs = BuildInputs,
                 UsesIgnoredOverride = _overrideAnswer,
+                ImagesFrom = ImagesFrom,
             }
         );
     }

@@ -38,6 +38,7 @@ internal static class UpCommand
             .AddToDeploy(new Command("up", "Deploy the project in this folder, and wait until it runs"))
             .With(services, files.NoDependencies, pull, recreate, wait, common.RemoveOrphans, common.Accept, common.Yes)
             .With(build.All)
+            .With(build.ImagesFrom)
             .With(common.FileAnswers)
             .With(common.DryRun, common.Timeout.Option, common.Progress, common.Quiet, common.Output, common.Verbose)
             .WithAction(shared, async (context, ct) =>
@@ -59,6 +60,7 @@ internal static class UpCommand
                 )
                 {
                     Target = await new ProjectLocator(context, isChange: true).FindAsync(stack: null, ct),
+                    ImagesFrom = context.Get(build.ImagesFrom),
                     Selection = names is [] ? null : new ServiceSelection(names, context.Get(files.NoDependencies)),
                 };
                 if (context.IsDryRun)

@@ -284,6 +284,7 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
         {
             _ when deployed is { IsPartial: true } =>
                 $"The last deploy of stack '{deployed.Stack}' covered only some services, so its stored files do not describe the others. Deploy from the project's folder; --resolve-image always gets the newest images.",
+            { ImagesFrom: not null, Run: not null } => "imagesFrom cannot be used with run.",
             { KeepsFiles: true, Bundle.Selection: not null } => "keepsFiles cannot be used with a selection.",
             { Run: not null, Bundle.Selection: not { Names: [_], Except: null } } =>
                 "run needs a selection of exactly one service.",

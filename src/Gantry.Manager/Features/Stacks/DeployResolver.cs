@@ -73,6 +73,7 @@ internal sealed class DeployResolver(
             EndsEdits = deploy.EndsEdits,
             Cause = deploy.Cause,
             Amendment = deploy.Amendment,
+            Promotion = deploy.Promotion,
             HasNewFiles = deploy.HasNewFiles,
             Images = found,
             Warnings = [new("image_lookup", found.Warnings), .. compose.Warnings, .. project.Warnings],

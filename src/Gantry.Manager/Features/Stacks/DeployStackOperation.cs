@@ -59,7 +59,7 @@ internal sealed class DeployStackOperation(
         CancellationToken ct
     )
     {
-        var read = reader.Read(name, input);
+        var read = AddPromotion(reader.Read(name, input), call.Caller);
         if (read.IsRefused)
             return read.Refusal;
         var resolved = await resolver.ResolveAsync(read.Value, condition, call, ct);
@@ -69,6 +69,23 @@ internal sealed class DeployStackOperation(
         // Only now is it known that the caller may deploy the stack.
         var held = await heldPorts.FindProblemsAsync(read.Value.NewPorts, call.Caller, ct);
         return held is [] ? resolved : StackChangeOutcome.Rejected.FromProblems(held);
+    }
+
+    // The checks of access must see the names of the images that will run.
+    private DeployStepResult<ParsedDeploy> AddPromotion(DeployStepResult<ParsedDeploy> read, Caller caller)
+    {
+        if (read.Value is not { Request.ImagesFrom: { } from } parsed)
+            return read;
+        var found = ImagePromotion.Find(executor.State, parsed.Compose.Stack, from, caller);
+        if (found.IsRefused)
+            return found.Refusal;
+        return parsed with
+        {
+            Promotion = found.Value,
+            Compose = parsed.Compose with { Stack = found.Value.Apply(parsed.Compose.Stack) },
+            Dangers = [.. parsed.Dangers, .. found.Value.Dangers],
+            Notes = [.. parsed.Notes, found.Value.Note],
+        };
     }
 
     /// <param name="transaction">Calls <see cref="DeployCommitter.Commit"/>. It must be pure.</param>

@@ -49,6 +49,9 @@ internal static class ImageDigestPinner
 
     private static ServiceSpec Pin(Snapshot state, ServiceSpec spec, PreparedStackDeployment request)
     {
+        if (request.Promotion?.Images.ContainsKey(spec.Name) is true)
+            return spec;
+
         var name = spec.Container.Image;
         var service = state.FindService(request.Stack.Name, spec.Name);
         var previous = InheritedImageFinder.Find(state, request.Stack.Name, spec.Name, name, request.Origin);

@@ -32,6 +32,9 @@ internal sealed record ParsedDeploy(
     /// <inheritdoc cref="PreparedStackDeployment.Cause"/>
     public required DeployCause Cause { get; init; }
 
+    /// <inheritdoc cref="PreparedStackDeployment.Promotion"/>
+    public ImagePromotion? Promotion { get; init; }
+
     /// <inheritdoc cref="PreparedStackDeployment.Amendment"/>
     public StackAmendment? Amendment { get; init; }
 

@@ -28,6 +28,9 @@ internal sealed record PreparedStackDeployment(
     /// <summary>The kind of change.</summary>
     public DeployCause Cause { get; init; } = new DeployCause.Upload();
 
+    /// <summary>Null unless the images come from another stack.</summary>
+    public ImagePromotion? Promotion { get; init; }
+
     /// <summary>Null if the files replace the services.</summary>
     public StackAmendment? Amendment { get; init; }
 

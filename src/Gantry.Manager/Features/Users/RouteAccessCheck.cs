@@ -209,6 +209,7 @@ internal sealed class RouteAccessCheck(
                 Access = access,
                 Stack = stack,
                 Stacks = ReadOnlyDictionary<string, AccessLevel>.Empty,
+                WithAllRoles = caller,
             };
 
         // Do not reveal the names of objects that the caller may not see.

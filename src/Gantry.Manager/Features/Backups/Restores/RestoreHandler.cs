@@ -19,14 +19,23 @@ internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspec
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromDays(7);
 
-    public static void Enqueue(NodeOperationBatch batch, BackupSelection selection, NodeId node, string? path)
+    public static void Enqueue(
+        NodeOperationBatch batch,
+        BackupSelection selection,
+        NodeId node,
+        string? path,
+        IReadOnlyDictionary<string, string>? secrets = null
+    )
     {
         var input = new RestoreInput(
             selection.Backup.Id,
             [.. selection.Snapshots.Select(snapshot => snapshot.Id)],
             selection.Targets,
             path
-        );
+        )
+        {
+            CopiedSecrets = secrets,
+        };
         batch.Add(NodeOperationType.RestoreVolumes, $"restore/{selection.Targets[0]}", node, Timeout, o =>
             o with
             {
@@ -78,6 +87,8 @@ internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspec
                 }
 
                 HostFolderRestoreRules.Complete(change.Tx, input, state.Find(node)!);
+                if (input.CopiedSecrets is { } secrets)
+                    StackRefresh.CopySecrets(change, secrets);
 
                 var restored = input.Path is { } path ? $"/{path} in {names[0]}" : string.Join(", ", input.Volumes);
                 change.RecordEvent(

@@ -1,3 +1,5 @@
+using Gantry.Model.Events;
+using Gantry.Manager.Crypto;
 using System.Text.RegularExpressions;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Backups.Repositories;
@@ -17,10 +19,10 @@ using Gantry.Model.Volumes;
 namespace Gantry.Manager.Features.Backups.Restores;
 
 /// <summary>Checks a restore, decides where its data goes, and queues its operations.</summary>
-internal sealed partial class RestorePlanner(RepositoryGateway gateway, MonotonicClock clock)
+internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyCipher cipher, MonotonicClock clock)
 {
     /// <exception cref="ApiProblemException">There is no such backup, or the restore is not possible.</exception>
-    public RestorePlan Enqueue(ChangeContext change, RestoreBackupRequest request)
+    public RestorePlan Enqueue(ChangeContext change, RestoreBackupRequest request, RequestContext call)
     {
         var selections = BackupSelection.Find(
             change.Tx.State,
@@ -28,11 +30,20 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
             request.At ?? clock.Wall.GetUtcNow(),
             request.As
         );
-        return Enqueue(change, selections, request with { Path = request.Path?.Trim('/') });
+        var refresh = StackRefresh.Find(change.Tx.State, cipher, request, selections);
+        if (request.CopiesSecrets && refresh is null)
+            throw ApiProblemFactory.CreateRefused("Secrets are copied only into another stack. Name it with --as.");
+        var plan = Enqueue(change, selections, request with { Path = request.Path?.Trim('/') }, refresh);
+        return refresh?.FindDanger() is { } danger ? Guard(change, plan, danger, call) : plan;
     }
 
-    /// <inheritdoc cref="Enqueue(ChangeContext, RestoreBackupRequest)"/>
-    public RestorePlan Enqueue(ChangeContext change, List<BackupSelection> selections, RestoreBackupRequest request)
+    /// <inheritdoc cref="Enqueue(ChangeContext, RestoreBackupRequest, RequestContext)"/>
+    public RestorePlan Enqueue(
+        ChangeContext change,
+        List<BackupSelection> selections,
+        RestoreBackupRequest request,
+        StackRefresh? refresh = null
+    )
     {
         var (state, batch) = (change.Tx.State, new NodeOperationBatch(change));
         ApiProblemFactory.ThrowIfRestoring(state);
@@ -44,12 +55,18 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
         foreach (var (selection, node) in placed)
         {
             var backup = selection.Backup;
-            var problem = FindProblem(state, selection, node, request, isAlone: selections.Count == 1)
+            var problem = FindProblem(state, selection, node, request, isAlone: selections.Count == 1, refresh)
                 ?? gateway.FindProblem(state, state.GetRepository(backup), node.Id)
                 ?? FindPlacementProblem(state, selection, node, isAlone: selections.Count == 1, change.Now);
             if (problem is not null)
                 throw ApiProblemFactory.CreateRefused(problem);
-            RestoreHandler.Enqueue(batch, selection, node.Id, request.Path);
+            RestoreHandler.Enqueue(
+                batch,
+                selection,
+                node.Id,
+                request.Path,
+                SelectSecrets(selection, request, refresh, warnings)
+            );
             volumes.AddRange(
                 selection.Targets.Select(name => new RestoredVolume(name, node.Name, backup.Id, backup.CreatedAt))
             );
@@ -89,6 +106,41 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
             selections[0].Backup.Stack
         );
         return new RestorePlan(batch.Id, volumes, [.. warnings.Distinct()]);
+    }
+
+    private static RestorePlan Guard(ChangeContext change, RestorePlan plan, Danger danger, RequestContext call)
+    {
+        if (!call.AcceptedDangers.Contains(danger.Name))
+            return call.IsDryRun
+                ? plan with
+                {
+                    Dangers = [danger],
+                }
+                : throw new ApiProblemException(Danger.ToProblem([danger]));
+        change.RecordEvent(
+            EventType.StackDangerAccepted,
+            $"{change.Actor} accepted {danger.Name}. {danger.Message}",
+            danger.Subject
+        );
+        return plan;
+    }
+
+    /// <returns>The secrets to copy with the data; null if there are none.</returns>
+    private static Dictionary<string, string>? SelectSecrets(
+        BackupSelection selection,
+        RestoreBackupRequest request,
+        StackRefresh? refresh,
+        List<string> warnings
+    )
+    {
+        if (refresh?.FindSecrets(selection) is not { Count: > 0 } secrets)
+            return null;
+        if (request.CopiesSecrets)
+            return secrets;
+        warnings.Add(
+            $"The data may need the generated secret {string.Join(", ", secrets.Values)}, and {request.As} has another value. To copy it, add --copy-secrets. The deployers of {request.As} can then read it."
+        );
+        return null;
     }
 
     private static Node SelectNode(
@@ -131,7 +183,8 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
         BackupSelection selection,
         Node node,
         RestoreBackupRequest request,
-        bool isAlone
+        bool isAlone,
+        StackRefresh? refresh
     )
     {
         if (node.State != NodeState.Ready)
@@ -140,15 +193,24 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
             return $"Several volumes could have /{path}. Name the volume instead.";
         if (request.Path?.Split('/').Any(part => part is "" or "." or ".." || part.Any(char.IsControl)) is true)
             return $"'{request.Path}' is not a path in a volume. Write it from the volume's root, for example uploads/logo.png.";
-        return selection
-            .Targets.Select(name =>
-                request.As is not null ? FindNameProblem(state, name)
-                : HostPaths.IsPath(name)
-                    ? HostFolderRestoreRules.FindProblem(state, selection.Backup, name, request.Path)
-                : CopyRules.FindRestoreProblem(state, name)
-                    ?? FindReplacementProblem(state, name, node, request.Path, isAlone)
-            )
-            .FirstOrDefault(problem => problem is not null);
+        return selection.Targets.Select(FindTargetProblem).FirstOrDefault(problem => problem is not null);
+
+        string? FindTargetProblem(string name)
+        {
+            var isRefreshed = refresh?.Replaces(name) is true;
+            if (request.As is not null && !isRefreshed)
+                return FindNameProblem(state, name);
+            if (HostPaths.IsPath(name))
+                return HostFolderRestoreRules.FindProblem(state, selection.Backup, name, request.Path);
+            return CopyRules.FindRestoreProblem(state, name)
+                ?? FindReplacementProblem(
+                    state,
+                    name,
+                    node,
+                    request.Path,
+                    isAlone || (isRefreshed && !refresh!.NeedsStop())
+                );
+        }
     }
 
     // The services follow the restored data, and would stop on a node where they work.

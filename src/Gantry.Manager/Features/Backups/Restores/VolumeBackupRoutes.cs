@@ -32,6 +32,7 @@ internal sealed class VolumeBackupRoutes(
             )
             {
                 NeedsCurrentState = true,
+                Query = [(Danger.AcceptParameter, "The names of the dangers to accept, separated by commas.")],
             },
             RestoreAsync
         );
@@ -89,7 +90,7 @@ internal sealed class VolumeBackupRoutes(
         var body = request.ReadBody();
         await SyncAsync(body.Target, request.Aborted);
         return await store.UpdateAsync(
-            tx => planner.Enqueue(new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids), body),
+            tx => planner.Enqueue(new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids), body, request.Context),
             request.IsDryRun,
             request.Aborted
         );

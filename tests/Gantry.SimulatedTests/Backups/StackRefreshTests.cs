@@ -1,0 +1,81 @@
+using Gantry.Cli.Output;
+using Gantry.SimulatedTests.Simulation;
+
+namespace Gantry.SimulatedTests.Backups;
+
+/// <summary><c>backup restore --as</c> into a stack that exists.</summary>
+public sealed class StackRefreshTests
+{
+    private const string Refresh = "backup restore prod --as staging --yes";
+    private const string Accepted = $"{Refresh} --accept replaced-data:staging";
+
+    private const string Compose = """
+        services:
+          db: {image: 'sim:runs', volumes: ['data:/data'], secrets: [password, key]}
+          web: {image: 'sim:runs', volumes: ['uploads:/data'], environment: {V: '${V:-}'}}
+        volumes: {data: {}, uploads: {}}
+        secrets: {password: {x-gantry: {generate: 32}}, key: {x-gantry: {stored: true}}}
+        """;
+
+    [Fact]
+    public async Task Staging_gets_the_data_of_production_only_if_that_is_accepted_and_keeps_the_rest()
+    {
+        await using var cluster = await StartAsync();
+        var password = Read(cluster, "staging_db", "/run/secrets/password");
+
+        Assert.Contains(
+            "--accept replaced-data:staging",
+            (await cluster.RunAsync(Refresh, ExitCode.Error)).Error,
+            StringComparison.Ordinal
+        );
+        Assert.Equal("staging", Read(cluster, "staging_db", "/data/owner"));
+        var refreshed = await cluster.RunAsync(Accepted);
+
+        Assert.Equal(
+            ["prod", "prod"],
+            [Read(cluster, "staging_db", "/data/owner"), Read(cluster, "staging_web", "/data/owner")]
+        );
+        Assert.Equal("staging", Assert.Single(cluster.RunningContainers("staging_web")).GetVariable("V"));
+        Assert.Contains("staging_data.stale-", (await cluster.RunAsync("volume ls")).Out, StringComparison.Ordinal);
+        Assert.Contains("generated secret prod_password,", refreshed.Error, StringComparison.Ordinal);
+        Assert.Equal(password, Read(cluster, "staging_db", "/run/secrets/password"));
+    }
+
+    [Fact]
+    public async Task Only_generated_secrets_are_copied_and_the_refresh_can_be_repeated()
+    {
+        await using var cluster = await StartAsync();
+
+        await cluster.RunAsync($"{Accepted} --copy-secrets");
+        Assert.Single(cluster.RunningContainers("staging_db")).WriteFile("/data/owner", "changed");
+        var second = await cluster.RunAsync(Accepted);
+
+        Assert.Equal(
+            Read(cluster, "prod_db", "/run/secrets/password"),
+            Read(cluster, "staging_db", "/run/secrets/password")
+        );
+        Assert.Equal("staging", Read(cluster, "staging_db", "/run/secrets/key"));
+        Assert.Equal("prod", Read(cluster, "staging_db", "/data/owner"));
+        Assert.DoesNotContain("--copy-secrets", second.Error, StringComparison.Ordinal);
+    }
+
+    private static string Read(TestCluster cluster, string service, string path) =>
+        Assert.Single(cluster.RunningContainers(service)).ReadFile(path);
+
+    private static async Task<TestCluster> StartAsync()
+    {
+        var cluster = await TestCluster.StartAsync();
+        foreach (var stack in (string[])["prod", "staging"])
+        {
+            cluster.Client.Input = stack;
+            await cluster.RunAsync($"secret set key -p {stack}");
+            await cluster.RunAsync($"env set -p {stack} V={stack} --yes");
+            await cluster.DeployAsync(stack, Compose);
+            foreach (var service in (string[])["db", "web"])
+                Assert.Single(cluster.RunningContainers($"{stack}_{service}")).WriteFile("/data/owner", stack);
+        }
+
+        await cluster.RunAsync("backup run prod");
+        return cluster;
+    }
+}
