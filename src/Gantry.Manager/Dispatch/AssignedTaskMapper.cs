@@ -14,6 +14,12 @@ internal static class AssignedTaskMapper
 {
     private static readonly ContainerSpec NoContainer = new("");
 
+    /// <summary>
+    /// A server that exits resets the connections that it has not accepted yet, and the ingress cannot repeat their requests.
+    /// This is short because new requests wait meanwhile, and a WebSocket never ends.
+    /// </summary>
+    private static readonly TimeSpan LastReplicaDrain = TimeSpan.FromSeconds(1);
+
     /// <returns>Null if the task's revision no longer exists.</returns>
     public static AssignedTask? CreateTask(Snapshot state, ServiceTask task)
     {
@@ -182,13 +188,24 @@ internal static class AssignedTaskMapper
         task.Hostname is null ? container : container with { Hostname = task.Hostname };
 
     // Do not drain if the stack is being removed or stopped, or if the task is unhealthy and serves no traffic.
-    private static TimeSpan? GetDrainTimeout(Snapshot state, ServiceTask task, Service? service) =>
-        task is { Desired: DesiredTaskState.Shutdown, HasEnded: false, Observed.Health: not TaskHealth.Unhealthy }
-        && service is { IsRemoved: false, IsStopped: false }
-        && !IsLosingVolume(state, task)
-        && !ServingTaskSelector.SkipsDrain(state, task)
-            ? service.Release.EffectiveDrain
-            : null;
+    private static TimeSpan? GetDrainTimeout(Snapshot state, ServiceTask task, Service? service)
+    {
+        if (
+            task
+                is not {
+                    Desired: DesiredTaskState.Shutdown,
+                    HasEnded: false,
+                    Observed.Health: not TaskHealth.Unhealthy
+                }
+            || service is not { IsRemoved: false, IsStopped: false }
+            || IsLosingVolume(state, task)
+        )
+            return null;
+        if (!ServingTaskSelector.IsLastReplica(state, task))
+            return service.Release.EffectiveDrain;
+        var isRouted = service.GetRoutesInUse().Any(route => route.NeedsTasks());
+        return isRouted && !ServingTaskSelector.IsInStopHook(state, task) ? LastReplicaDrain : null;
+    }
 
     private static IReadOnlyList<string>? FindAcceptedDangers(Snapshot state, ServiceTask task, Stack? stack) =>
         task.State < TaskState.Ready && stack is not null

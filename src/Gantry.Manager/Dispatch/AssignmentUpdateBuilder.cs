@@ -1,3 +1,4 @@
+using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Wire;
 
@@ -116,7 +117,7 @@ internal sealed class AssignmentUpdateBuilder(
         var current = NodeAssignments.Build(shared, node, lastSent);
         if (!TryAcquireSendSlot(current.CountChangedAddresses(lastSent), ct))
             current = current.WithDnsNames(lastSent);
-        current = MarkAnnouncedTasks(current, shared.State.Revision.Number);
+        current = MarkAnnouncedTasks(current, shared.State);
         var next = lastSent is null
             ? current.ToFullUpdate(term, _version + 1)
             : current.ToIncrementalUpdate(lastSent, term, _version + 1);
@@ -130,14 +131,21 @@ internal sealed class AssignmentUpdateBuilder(
 
     private bool IsEverywhere(TaskId task) => isEverywhere is null || isEverywhere(_stopping.GetValueOrDefault(task));
 
-    // A container gets its stop signal only after all nodes have stopped routing to it.
-    private NodeAssignments MarkAnnouncedTasks(NodeAssignments current, long revision)
+    // A container gets its stop signal only after all nodes have stopped routing to it. The clients of a last replica
+    // cannot wait for a silent node.
+    private NodeAssignments MarkAnnouncedTasks(NodeAssignments current, Snapshot state)
     {
-        var leaving = current.Tasks.Values.Where(t => t.DrainFor is not null).ToList();
+        var leaving = current
+            .Tasks.Values.Where(t =>
+                t.DrainFor is not null
+                && state.Find(t.Id) is { } task
+                && !ServingTaskSelector.IsLastReplica(state, task)
+            )
+            .ToList();
         foreach (var removed in _stopping.Keys.Except(leaving.Select(t => t.Id)).ToList())
             _stopping.Remove(removed);
         foreach (var task in leaving)
-            _stopping.TryAdd(task.Id, revision);
+            _stopping.TryAdd(task.Id, state.Revision.Number);
         var announced = leaving.Where(t => !IsEverywhere(t.Id)).ToList();
         IsAnnouncing = announced.Count > 0;
         if (!IsAnnouncing)

@@ -44,12 +44,18 @@ internal static class ServingTaskSelector
         };
 
     /// <summary>
-    /// Whether a stopping task takes clients until its stop signal, because they have no other replica to go to. The
-    /// connections of a pool never close, so a drain would only prolong the outage.
+    /// Whether the clients of a stopping task have no other replica to go to, and the file sets no drain. The connections of a
+    /// pool never close, so the default drain would only prolong the outage.
     /// </summary>
-    public static bool SkipsDrain(Snapshot state, ServiceTask task) =>
+    public static bool IsLastReplica(Snapshot state, ServiceTask task) =>
         state.Find(task.ServiceId) is { WantedReplicas: > 0, Release.Drain: null }
         && !state.GetTasks(task.ServiceId).Any(other => other is { IsLive: true, State: TaskState.Running });
+
+    /// <summary>Whether the last replica serves while its <c>pre_stop</c> hook runs.</summary>
+    public static bool IsInStopHook(Snapshot state, ServiceTask task) =>
+        task is { Desired: DesiredTaskState.Shutdown, IsOver: false }
+        && state.FindRevision(task.ServiceId, task.Revision) is { Container.PreStop.Count: > 0 }
+        && IsLastReplica(state, task);
 
     /// <summary>
     /// Whether the node has missed its heartbeats, so that the state of its tasks may be out of date.
@@ -86,12 +92,6 @@ internal static class ServingTaskSelector
             ? started
             : answering;
     }
-
-    // Without a hook, the signal comes before any node could withdraw the task.
-    private static bool IsInStopHook(Snapshot state, ServiceTask task) =>
-        task is { Desired: DesiredTaskState.Shutdown, IsOver: false }
-        && state.FindRevision(task.ServiceId, task.Revision) is { Container.PreStop.Count: > 0 }
-        && SkipsDrain(state, task);
 
     private static Node? FindNode(Snapshot state, ServiceTask task) => task.NodeId is { } id ? state.Find(id) : null;
 }

@@ -83,9 +83,7 @@ public sealed class ImageTransferClientTests(LocalEngine local) : IAsyncDisposab
             "ENTRYPOINT [\"sh\"]",
             "HEALTHCHECK --interval=5s CMD true",
             // Engine 20.10 cannot import one.
-            .. Environment.GetEnvironmentVariable("GANTRY_TEST_ENGINE") == "bookworm"
-                ? []
-                : (string[])["STOPSIGNAL SIGINT"],
+            .. await local.Engine.PingAsync(Ct) < new EngineApiVersion(1, 42) ? [] : (string[])["STOPSIGNAL SIGINT"],
         ];
         await Images.ImportAsync(new MemoryStream(CreateSmallLayer()), _owner.Stack, "v1", settings, Ct);
         var image = await Images.InspectAsync($"{_owner.Stack}:v1", Ct);

@@ -11,6 +11,10 @@ public sealed class ChangeSequenceTests
 
     public static MatrixTheoryData<string, bool, bool> FirstChanges => new(Kinds, [false, true], [false, true]);
 
+    /// <summary>A secret has no history, and <c>secret set</c> does not wait.</summary>
+    public static MatrixTheoryData<string, bool, bool> Releases =>
+        new([Files, Variable, Image], [false, true], [false, true]);
+
     [Theory]
     [MemberData(nameof(FirstChanges))]
     public async Task A_change_starts_from_what_runs(string first, bool fails, bool followsGit)
@@ -41,6 +45,48 @@ public sealed class ChangeSequenceTests
                 $"Commit {commit}, after {kind}={value}"
             );
         }
+    }
+
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task A_change_after_a_rollback_starts_from_the_restored_revision(
+        string kind,
+        bool fails,
+        bool followsGit
+    )
+    {
+        await using var shop = await StartAsync(followsGit);
+        await shop.ChangeAsync(kind, "v1");
+        var expected = shop.Read();
+        if (fails)
+            await shop.ChangeAsync(kind, "bad");
+        await shop.ChangeAsync(kind, "v2");
+
+        await shop.RollBackAsync();
+        Assert.Equal(expected, shop.Read());
+        await shop.ChangeAsync(OtherVariable, expected[OtherVariable] = "v3");
+
+        Assert.Equal(expected, shop.Read());
+        Assert.False(followsGit && kind == Files && shop.IsGreen("v2"));
+    }
+
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task A_change_during_a_release_shares_its_outcome(string kind, bool fails, bool followsGit)
+    {
+        await using var shop = await StartAsync(followsGit);
+        var (expected, value) = (shop.Read(), fails ? "bad" : "v1");
+        await shop.LeaveWaitingAsync(kind, value);
+
+        await shop.ChangeAsync(OtherVariable, "v2");
+
+        if (!fails)
+            (expected[kind], expected[OtherVariable]) = (value + Slow, "v2");
+        Assert.Equal(expected, shop.Read());
+        Assert.True(!followsGit || kind != Files || shop.IsGreen(value + Slow) != fails);
+
+        await shop.ChangeAsync(OtherVariable, expected[OtherVariable] = "v3");
+        Assert.Equal(expected, shop.Read());
     }
 
     [Fact]

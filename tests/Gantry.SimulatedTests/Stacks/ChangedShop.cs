@@ -21,6 +21,9 @@ internal sealed class ChangedShop(FollowedShop shop, bool followsGit, string set
     public const string Image = "image";
     public const string Form = "schedule";
 
+    /// <summary>The end of a value with which the health check takes long to decide.</summary>
+    public const string Slow = "-slow";
+
     private readonly CommitStatusApi _statuses = new();
     private readonly Dictionary<string, string> _commits = [];
 
@@ -37,32 +40,21 @@ internal sealed class ChangedShop(FollowedShop shop, bool followsGit, string set
     /// <summary>Makes one change, and lets its release end.</summary>
     public async Task ChangeAsync(string kind, string value)
     {
-        switch (kind)
-        {
-            case Files:
-                await WriteFilesAsync(value);
-                await Cluster.TryRunAsync(followsGit ? "source sync shop --yes" : "up --yes");
-                break;
-            case Secret:
-                Cluster.Client.Input = value;
-                await Cluster.RunAsync("secret set token -p shop");
-                break;
-            case Image:
-                PushImage(value);
-                await Cluster.TryRunAsync("stack redeploy shop");
-                break;
-            case Form:
-                await Cluster.CallAsync(StackApi.Edit.Bind("shop", new StackEditRequest("db", BackupSchedule: value)));
-                break;
-            default:
-                await Cluster.TryRunAsync($"env set -p shop {kind}={value} --yes");
-                break;
-        }
+        await BeginChangeAsync(kind, value, options: "");
+        await SettleAsync();
+    }
 
-        await Cluster.AdvanceUntilAsync(() =>
-            Cluster.Nodes[0].State!.GetDeployments("shop").All(d => d.State != DeploymentState.Running)
-        );
-        await Cluster.AdvanceAsync(TimeSpan.FromSeconds(12));
+    /// <summary>Makes one change, and returns while its release waits for the health check.</summary>
+    public async Task LeaveWaitingAsync(string kind, string value)
+    {
+        await BeginChangeAsync(kind, $"{value}{Slow}", "--detach");
+        await Cluster.AdvanceUntilAsync(() => Cluster.RunningContainers("shop_web").Count == 2);
+    }
+
+    public async Task RollBackAsync()
+    {
+        await Cluster.RunAsync("stack rollback shop");
+        await SettleAsync();
     }
 
     /// <summary>Returns what the containers of <c>web</c> have, by the kind of change; nothing if none runs.</summary>
@@ -79,6 +71,39 @@ internal sealed class ChangedShop(FollowedShop shop, bool followsGit, string set
     public bool IsGreen(string code) => _statuses.List(_commits[code]) is [.., "success"];
 
     public ValueTask DisposeAsync() => shop.DisposeAsync();
+
+    private async Task BeginChangeAsync(string kind, string value, string options)
+    {
+        switch (kind)
+        {
+            case Files:
+                await WriteFilesAsync(value);
+                await Cluster.TryRunAsync($"{(followsGit ? "source sync" : "deploy")} shop --yes {options}");
+                break;
+            case Secret:
+                Cluster.Client.Input = value;
+                await Cluster.RunAsync("secret set token -p shop");
+                break;
+            case Image:
+                PushImage(value);
+                await Cluster.TryRunAsync($"stack redeploy shop {options}");
+                break;
+            case Form:
+                await Cluster.CallAsync(StackApi.Edit.Bind("shop", new StackEditRequest("db", BackupSchedule: value)));
+                break;
+            default:
+                await Cluster.TryRunAsync($"env set -p shop {kind}={value} --yes {options}");
+                break;
+        }
+    }
+
+    private async Task SettleAsync()
+    {
+        await Cluster.AdvanceUntilAsync(() =>
+            Cluster.Nodes[0].State!.GetDeployments("shop").All(d => d.State != DeploymentState.Running)
+        );
+        await Cluster.AdvanceAsync(TimeSpan.FromSeconds(12));
+    }
 
     private async Task DeployFirstAsync()
     {
@@ -97,12 +122,19 @@ internal sealed class ChangedShop(FollowedShop shop, bool followsGit, string set
         var image = new SimulatedImage
         {
             Content = content,
-            ByEnvironment = variables =>
-                variables.Values.Append(content).Any(IsBad) ? VersionedApp.Unhealthy : VersionedApp.Healthy,
+            ByEnvironment = variables => SelectBehaviour([.. variables.Values, content]),
         };
         Cluster.Nodes[0].Engine.AddRemoteImage("app:main", image);
+    }
 
-        static bool IsBad(string value) => value.StartsWith("bad", StringComparison.Ordinal);
+    private static SimulatedImage SelectBehaviour(List<string> values)
+    {
+        var delay = TimeSpan.FromSeconds(
+            values.Exists(value => value.EndsWith(Slow, StringComparison.Ordinal)) ? 30 : 1
+        );
+        return values.Exists(value => value.StartsWith("bad", StringComparison.Ordinal))
+            ? new() { UnhealthyAfter = delay }
+            : new() { HealthyAfter = delay };
     }
 
     private async Task WriteFilesAsync(string code)

@@ -76,6 +76,7 @@ public sealed class PageServiceTests : PageTest
         await Heading("Why shop_web is").WaitForAsync();
         await Page.GetByText("could not pull image").First.WaitForAsync();
         await Button("Roll back").ClickAsync();
+        await ConfirmAsync("Deploy");
         await State("running").WaitForAsync();
 
         await Browser.OpenAsync("services/shop_db");

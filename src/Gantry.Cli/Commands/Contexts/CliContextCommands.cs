@@ -2,6 +2,7 @@ using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
+using Gantry.Model.Users;
 
 namespace Gantry.Cli.Commands.Contexts;
 
@@ -122,6 +123,8 @@ internal static class CliContextCommands
                         all.Insert(0, host);
                     if (all.Count == 0)
                         all.AddRange(before.Addresses);
+                    if (all.Count == 0)
+                        all.AddRange(ClusterLocator.FromToken(token?.Trim() ?? "")?.Addresses ?? []);
                     if (all.Count == 0)
                         throw CliException.CreateUsageError(
                             "No address given.",

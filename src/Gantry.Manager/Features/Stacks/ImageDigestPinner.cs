@@ -44,14 +44,17 @@ internal static class ImageDigestPinner
     public static StackSpec Pin(Snapshot state, PreparedStackDeployment request) =>
         request.Stack with
         {
-            Services = [.. request.Stack.Services.Select(spec => Pin(state, spec, request))],
+            Services =
+            [
+                .. request.Stack.Services.Select(spec => IsPromoted(spec, request) ? spec : Pin(state, spec, request)),
+            ],
         };
+
+    private static bool IsPromoted(ServiceSpec spec, PreparedStackDeployment request) =>
+        request.Promotion?.Images.ContainsKey(spec.Name) is true;
 
     private static ServiceSpec Pin(Snapshot state, ServiceSpec spec, PreparedStackDeployment request)
     {
-        if (request.Promotion?.Images.ContainsKey(spec.Name) is true)
-            return spec;
-
         var name = spec.Container.Image;
         var service = state.FindService(request.Stack.Name, spec.Name);
         var previous = InheritedImageFinder.Find(state, request.Stack.Name, spec.Name, name, request.Origin);

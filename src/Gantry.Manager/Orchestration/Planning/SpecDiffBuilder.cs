@@ -89,9 +89,7 @@ internal static class SpecDiffBuilder
         var image = next["image"].Text;
         return
         [
-            after.Explicit is null
-                ? $"image {image}: no longer uses the built image"
-                : $"image {image} was built: {ShortenDigest(after.Text)}",
+            after.Explicit is null ? $"image {image}: no longer uses the built image" : $"image {image}: another build",
         ];
     }
 

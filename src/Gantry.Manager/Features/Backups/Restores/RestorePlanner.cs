@@ -1,7 +1,6 @@
-using Gantry.Model.Events;
-using Gantry.Manager.Crypto;
 using System.Text.RegularExpressions;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Backups.Repositories;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Features.Volumes;
@@ -11,6 +10,7 @@ using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
+using Gantry.Model.Events;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
@@ -189,11 +189,8 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
     {
         if (node.State != NodeState.Ready)
             return $"Node {node.Name} is not ready. Check it with 'gantry node ls', or choose another one with --node.";
-        if (request.Path is { } path && (!isAlone || selection.Snapshots.Count > 1))
-            return $"Several volumes could have /{path}. Name the volume instead.";
-        if (request.Path?.Split('/').Any(part => part is "" or "." or ".." || part.Any(char.IsControl)) is true)
-            return $"'{request.Path}' is not a path in a volume. Write it from the volume's root, for example uploads/logo.png.";
-        return selection.Targets.Select(FindTargetProblem).FirstOrDefault(problem => problem is not null);
+        return FindPathProblem(request.Path, isAlone && selection.Snapshots.Count <= 1)
+            ?? selection.Targets.Select(FindTargetProblem).FirstOrDefault(problem => problem is not null);
 
         string? FindTargetProblem(string name)
         {
@@ -211,6 +208,17 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
                     isAlone || (isRefreshed && !refresh!.NeedsStop())
                 );
         }
+    }
+
+    private static string? FindPathProblem(string? path, bool hasOneVolume)
+    {
+        if (path is null)
+            return null;
+        if (!hasOneVolume)
+            return $"Several volumes could have /{path}. Name the volume instead.";
+        return path.Split('/').Any(part => part is "" or "." or ".." || part.Any(char.IsControl))
+            ? $"'{path}' is not a path in a volume. Write it from the volume's root, for example uploads/logo.png."
+            : null;
     }
 
     // The services follow the restored data, and would stop on a node where they work.

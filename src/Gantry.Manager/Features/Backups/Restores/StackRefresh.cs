@@ -1,10 +1,10 @@
-using Gantry.Model.Events;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Events;
 using Gantry.Model.Secrets;
 
 namespace Gantry.Manager.Features.Backups.Restores;

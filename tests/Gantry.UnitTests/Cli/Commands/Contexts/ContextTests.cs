@@ -1,5 +1,6 @@
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Model.Users;
 using Gantry.Testing.Cli;
 
 namespace Gantry.UnitTests.Cli.Commands.Contexts;
@@ -60,6 +61,19 @@ public sealed class ContextTests
 
         Assert.Equal(ExitCode.Conflict, repeated.ExitCode);
         Assert.Matches("https://c.example:4000 +yes", (await run.RunAsync("context", "ls")).Out);
+    }
+
+    [Fact]
+    public async Task Add_takes_the_address_from_the_token()
+    {
+        using var home = new TempFolder();
+        var locator = new ClusterLocator(new string('a', 64), ["https://a.example:4000"]);
+        home.Write("token", $"t0ken{locator.ToSuffix()}\n");
+        var run = new CliRun(home: home.Path);
+
+        await run.RunAsync("context", "add", "far", "--token-file", "token");
+
+        Assert.Matches("https://a.example:4000 +yes", (await run.RunAsync("context", "ls")).Out);
     }
 
     [Fact]

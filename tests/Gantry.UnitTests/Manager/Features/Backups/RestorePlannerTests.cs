@@ -250,6 +250,13 @@ public sealed class RestorePlannerTests : IAsyncLifetime
     private RestorePlan Plan(ChangeContext change, RestoreBackupRequest request)
     {
         var planner = _rig.App.Services.GetRequiredService<RestorePlanner>();
-        return planner.Enqueue(change, request with { At = Backup.CreatedAt.AddDays(1) });
+        return planner.Enqueue(
+            change,
+            request with
+            {
+                At = Backup.CreatedAt.AddDays(1),
+            },
+            new RequestContext(new Caller("admin", AccessLevel.Admin))
+        );
     }
 }
