@@ -117,13 +117,15 @@ public sealed class ButtonActionRunner(
     /// <summary>Shows the plan of a change, and deploys it if the user agrees.</summary>
     /// <param name="command">The equivalent command; null for a change of a file.</param>
     /// <param name="repository">Where the user must commit the change instead; null if it can be deployed from here.</param>
+    /// <param name="hasStackETag">False for the route of a service, whose ETag is not in the plan.</param>
     /// <inheritdoc cref="RunAsync" path="/returns"/>
     /// <exception cref="ApiException">The dry run was refused.</exception>
     public async Task<bool> ReviewAsync(
         string title,
         ApiRequest<StackChangeResponse> change,
         string? command,
-        string? repository = null
+        string? repository = null,
+        bool hasStackETag = true
     )
     {
         const string DeployCommand = "gantry up";
@@ -150,7 +152,7 @@ public sealed class ButtonActionRunner(
                     ? $"Stored. No service of {preview.Plan.Stack} is updated."
                     : $"Deploying {preview.Plan.Stack}.",
                 command ?? DeployCommand,
-                change.ExpectETag(preview.Plan.FromTag)
+                change.ExpectETag(hasStackETag ? preview.Plan.FromTag : null)
             );
     }
 
