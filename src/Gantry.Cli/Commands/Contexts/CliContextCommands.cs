@@ -122,14 +122,7 @@ internal static class CliContextCommands
                     if (commandContext.Get(commandContext.Common.Host) is { } host)
                         all.Insert(0, host);
                     if (all.Count == 0)
-                        all.AddRange(before.Addresses);
-                    if (all.Count == 0)
-                        all.AddRange(ClusterLocator.FromToken(token?.Trim() ?? "")?.Addresses ?? []);
-                    if (all.Count == 0)
-                        throw CliException.CreateUsageError(
-                            "No address given.",
-                            "Use --address unix:///PATH or --address https://HOST."
-                        );
+                        all.AddRange(FindDefaultAddresses(before, token));
                     var context = new CliContextFileEntry(
                         commandContext.Get(name),
                         [.. all.Select(a => ApiAddress.Parse(a).ToString()!)],
@@ -148,6 +141,15 @@ internal static class CliContextCommands
                 return ExitCode.Ok;
             });
     }
+
+    private static IReadOnlyList<string> FindDefaultAddresses(CliContextFileEntry before, string? token) =>
+        before.Addresses.Count > 0
+            ? before.Addresses
+            : ClusterLocator.FromToken(token?.Trim() ?? "")?.Addresses
+                ?? throw CliException.CreateUsageError(
+                    "No address given.",
+                    "Use --address unix:///PATH or --address https://HOST."
+                );
 
     private static Command CreateRm(SharedArguments shared)
     {
