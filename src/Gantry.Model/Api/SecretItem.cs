@@ -31,7 +31,7 @@ public sealed record SecretItem(
     public int? RestoredVersion { get; init; }
 
     /// <summary>
-    /// In the response to a change: the services that are being restarted with this version. Empty otherwise.
+    /// In the response to a change: the services that are being restarted with this version, or would be in a dry run. Empty otherwise.
     /// </summary>
     public IReadOnlyList<SecretRestart> Restarts
     {
@@ -48,8 +48,9 @@ public sealed record SecretItem(
 
 /// <summary>A service whose tasks are replaced to get a new version of a secret or config.</summary>
 /// <param name="Service">Full name of the service.</param>
-/// <param name="DeploymentId">The deployment to follow.</param>
-public sealed record SecretRestart(string Service, DeploymentId DeploymentId);
+/// <param name="DeploymentId">The deployment to follow; null in a dry run.</param>
+/// <param name="Stack">The stack of the service.</param>
+public sealed record SecretRestart(string Service, DeploymentId? DeploymentId, string Stack);
 
 /// <summary>A request to restore an earlier value of a secret or config.</summary>
 /// <param name="Version">The version whose value is stored again; null for the last one with another value.</param>

@@ -11,7 +11,7 @@ public sealed class ChangeSequenceTests
 
     public static MatrixTheoryData<string, bool, bool> FirstChanges => new(Kinds, [false, true], [false, true]);
 
-    /// <summary>A secret has no history, and <c>secret set</c> does not wait.</summary>
+    /// <summary>A secret is not part of the history of a stack.</summary>
     public static MatrixTheoryData<string, bool, bool> Releases =>
         new([Files, Variable, Image], [false, true], [false, true]);
 

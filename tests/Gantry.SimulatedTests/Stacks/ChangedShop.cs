@@ -82,7 +82,7 @@ internal sealed class ChangedShop(FollowedShop shop, bool followsGit, string set
                 break;
             case Secret:
                 Cluster.Client.Input = value;
-                await Cluster.RunAsync("secret set token -p shop");
+                await Cluster.TryRunAsync($"secret set token -p shop {options}");
                 break;
             case Image:
                 PushImage(value);

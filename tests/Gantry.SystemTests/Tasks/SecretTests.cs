@@ -374,7 +374,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         (await DeployAsync()).ExpectSuccess();
         var first = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct));
 
-        (await RunWithInputAsync(Broken, "secret", "set", name)).ExpectSuccess();
+        (await RunWithInputAsync(Broken, "secret", "set", name, "--detach")).ExpectSuccess();
 
         await shared.Process.WaitUntilAsync(
             async _ =>

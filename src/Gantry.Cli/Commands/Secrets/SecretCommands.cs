@@ -79,6 +79,8 @@ internal static class SecretCommands
         command.With(name, file, labels, shared.Common.DryRun).With(SecretNames.GetOptions(shared, kind));
         if (kind == SecretKind.Secret)
             command.Add(generate);
+        if (!isNew)
+            command.With(SecretChangeSubmitter.GetWaitOptions(shared));
         return command.WithAction(shared, async (context, ct) =>
         {
             if (context.Get(name).Contains('='))
@@ -89,14 +91,8 @@ internal static class SecretCommands
                     ? await ReadSecretAsync(context, context.Get(file), context.Get(generate), ct)
                     : await InputFile.ReadAsync(context, context.Get(file), ct);
             var body = new PutSecretRequest(value, LabelOption.Parse(context.GetAll(labels))) { Stack = target.Stack };
-            var request = SecretApi.Put(kind).Bind(target.Names[0], body).AsDryRun(context.IsDryRun);
-            var item = await context.Api.CallAsync(isNew ? request.Expect(isNew) : request, ct);
-            context.Printer.WriteLine(
-                $"{item.Name} {(context.IsDryRun ? "would be" : "is")} at version {item.Version}.{SecretHistoryCommands.DescribeConsumers(item)}"
-            );
-            SecretHistoryCommands.PrintRestartHint(context, item);
-            SecretHistoryCommands.WarnAboutNextDeploy(context, item);
-            return ExitCode.Ok;
+            var request = SecretApi.Put(kind).Bind(target.Names[0], body);
+            return await new SecretChangeSubmitter(context, kind).RunAsync(isNew ? request.Expect(isNew) : request, ct);
         });
     }
 

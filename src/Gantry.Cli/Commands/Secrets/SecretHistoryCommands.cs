@@ -20,27 +20,6 @@ internal static class SecretHistoryCommands
             CreatePrune(shared, kind),
         ];
 
-    /// <summary>Warns that a value that was changed by hand is replaced by the one in the stack's files.</summary>
-    public static void WarnAboutNextDeploy(CommandContext context, SecretItem item)
-    {
-        if (item is { Stack: { } stack, IsStored: false })
-            context.Printer.WriteNote(
-                $"The next deploy of stack {stack} replaces this value with the one from its files. To keep this value, also change it in these files. A secret can instead have `x-gantry: {{stored: true}}`."
-            );
-    }
-
-    /// <summary>Prints how to wait for the restarts, since the command does not.</summary>
-    public static void PrintRestartHint(CommandContext context, SecretItem item)
-    {
-        foreach (var restart in item.Restarts)
-            context.Printer.WriteLine(
-                $"Restarting {restart.Service}. Follow it with: gantry deployment watch {restart.DeploymentId.Value.Shown}"
-            );
-    }
-
-    public static string DescribeConsumers(SecretItem item) =>
-        item.UsedBy.Count > 0 ? $" Services that use it: {string.Join(", ", item.UsedBy)}." : "";
-
     private static Command CreateVersions(SharedArguments shared, SecretKind kind)
     {
         var kindName = SecretKindNames.Format(kind);
@@ -93,20 +72,15 @@ internal static class SecretHistoryCommands
             $"Restore an older version of a {kindName} as a new version, and update the services that use it"
         )
             .With(name, version, shared.Common.DryRun)
+            .With(SecretChangeSubmitter.GetWaitOptions(shared))
             .With(SecretNames.GetOptions(shared, kind))
             .WithAction(shared, async (context, ct) =>
             {
                 var target = await SecretNames.ResolveAsync(context, kind, [context.Get(name)], isChange: true, ct);
-                var item = await context.ChangeAsync(
-                    SecretApi.RollBack(kind).Bind(target.Names[0], new SecretRollbackRequest(context.Get(version))),
-                    ct
-                );
-                context.Printer.WriteLine(
-                    $"{item.Name} {(context.IsDryRun ? "would be" : "is")} at version {item.Version}, with the value of version {item.RestoredVersion}.{DescribeConsumers(item)}"
-                );
-                PrintRestartHint(context, item);
-                WarnAboutNextDeploy(context, item);
-                return ExitCode.Ok;
+                var rollback = SecretApi
+                    .RollBack(kind)
+                    .Bind(target.Names[0], new SecretRollbackRequest(context.Get(version)));
+                return await new SecretChangeSubmitter(context, kind).RunAsync(rollback, ct);
             });
     }
 

@@ -2,6 +2,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
+using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
@@ -21,7 +22,7 @@ internal sealed class RollBackSecretOperation(
     /// <param name="version">
     /// The version to restore. Null selects the latest version whose value differs from the current one.
     /// </param>
-    public ValueTask<StoredSecretVersion> RunAsync(
+    public ValueTask<SecretItem> RunAsync(
         SecretKind kind,
         string name,
         int? version,
@@ -33,7 +34,7 @@ internal sealed class RollBackSecretOperation(
             tx =>
             {
                 SecretAccessCheck.Require(tx.State, kind, name, call.Caller);
-                return Apply(
+                var restored = Apply(
                     new ChangeContext(tx, call.Actor, time.GetUtcNow(), ids),
                     cipher,
                     kind,
@@ -41,6 +42,7 @@ internal sealed class RollBackSecretOperation(
                     version,
                     condition
                 );
+                return SecretItemMapper.ToChangedItem(tx, restored, call.IsDryRun);
             },
             call.IsDryRun,
             ct

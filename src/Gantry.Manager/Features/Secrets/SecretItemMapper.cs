@@ -32,21 +32,22 @@ internal static class SecretItemMapper
             });
     }
 
-    /// <param name="before">The state when the request arrived. A quick deployment can end before the response.</param>
-    /// <returns>The deployments that this version began, unless they had ended before. Jobs get it at their next run.</returns>
-    public static IEnumerable<SecretRestart> FindRestarts(
-        Snapshot before,
-        Snapshot state,
-        StoredSecretVersion version
-    ) =>
-        from service in SecretConsumerFinder.FindServices(state, version.Kind, version.Name)
-        where !service.Spec.Mode.IsJob && service.WantedReplicas > 0
-        from deployment in state.GetDeployments(service.Stack)
-        where
-            deployment.Service == service.Name
-            && deployment.CreatedAt == version.CreatedAt
-            && before.Find(deployment.Id) is null or { State: DeploymentState.Running }
-        select new SecretRestart(service.FullName, deployment.Id);
+    /// <summary>Returns the response to a change, with the updates that it has begun. Jobs get the version at their next run.</summary>
+    /// <param name="tx">Has made <paramref name="version"/> the current one.</param>
+    public static SecretItem ToChangedItem(Transaction tx, StoredSecretVersion version, bool isDryRun)
+    {
+        var restarts = SecretConsumerFinder
+            .FindServices(tx.State, version.Kind, version.Name)
+            .Where(service => !service.Spec.Mode.IsJob && service.WantedReplicas > 0)
+            .Select(service => (Service: service, Update: FindUpdate(tx, service, version)))
+            .Where(found => found.Update is not null)
+            .Select(found => new SecretRestart(
+                found.Service.FullName,
+                isDryRun ? null : found.Update!.Id,
+                found.Service.Stack
+            ));
+        return SecretLists.ToItem(tx.State, version) with { Restarts = [.. restarts] };
+    }
 
     public static IEnumerable<SecretConsumerItem> ListConsumers(Snapshot state, SecretKind kind, string name) =>
         SecretConsumerFinder.FindUses(state, kind, name).Select(u => ToItem(state, u));
@@ -59,6 +60,18 @@ internal static class SecretItemMapper
                 .Select(u => ToItem(state, u))
                 .FirstOrDefault(u => u.Key == key)
             : null;
+
+    // A caller that repeats the change waits for the update that the first call has begun.
+    private static Deployment? FindUpdate(Transaction tx, Service service, StoredSecretVersion version) =>
+        tx
+            .State.GetDeployments(service.Stack)
+            .LastOrDefault(d =>
+                d.Service == service.Name
+                && (
+                    tx.Base.Find(d.Id) is null
+                    || (d.State == DeploymentState.Running && d.CreatedAt == version.CreatedAt)
+                )
+            );
 
     private static SecretConsumerItem ToItem(Snapshot state, (Service Service, ServiceTask? Task, int Version) use)
     {

@@ -70,16 +70,14 @@ internal sealed class SecretRoutes(
                 Headers = ApiRouteTable.CreationHeaders,
                 ForStacks = StackScopedRoleAccess.Any,
             },
-            request =>
-                ChangeAsync(() =>
-                    setSecret.RunAsync(
-                        kind,
-                        request.Http.GetRouteText("name"),
-                        ReadUsableValue(kind, request),
-                        GetPrecondition(request),
-                        request.Context,
-                        request.Aborted
-                    )
+            async request =>
+                await setSecret.RunAsync(
+                    kind,
+                    request.Http.GetRouteText("name"),
+                    ReadUsableValue(kind, request),
+                    GetPrecondition(request),
+                    request.Context,
+                    request.Aborted
                 )
         );
         routes.MapMutation(
@@ -89,16 +87,17 @@ internal sealed class SecretRoutes(
                 Headers = ApiRouteTable.CreationHeaders,
                 ForStacks = StackScopedRoleAccess.Any,
             },
-            request =>
-                ChangeAsync(() =>
-                    removeSecret.RunAsync(
-                        kind,
-                        request.Http.GetRouteText("name"),
-                        GetPrecondition(request),
-                        request.Context,
-                        request.Aborted
-                    )
-                )
+            async request =>
+            {
+                var removed = await removeSecret.RunAsync(
+                    kind,
+                    request.Http.GetRouteText("name"),
+                    GetPrecondition(request),
+                    request.Context,
+                    request.Aborted
+                );
+                return SecretLists.ToItem(store.Current, removed);
+            }
         );
     }
 
@@ -126,16 +125,14 @@ internal sealed class SecretRoutes(
             {
                 ForStacks = StackScopedRoleAccess.Any,
             },
-            request =>
-                ChangeAsync(() =>
-                    rollbackSecret.RunAsync(
-                        kind,
-                        request.Http.GetRouteText("name"),
-                        request.ReadBody().Version,
-                        GetPrecondition(request),
-                        request.Context,
-                        request.Aborted
-                    )
+            async request =>
+                await rollbackSecret.RunAsync(
+                    kind,
+                    request.Http.GetRouteText("name"),
+                    request.ReadBody().Version,
+                    GetPrecondition(request),
+                    request.Context,
+                    request.Aborted
                 )
         );
         routes.MapMutation(
@@ -170,17 +167,6 @@ internal sealed class SecretRoutes(
             kind == SecretKind.Config ? item with { Value = Convert.ToBase64String(cipher.Open(newest.Sealed)) } : item,
             $"\"{SecretEtagPrecondition.GetETag(newest)}\""
         );
-    }
-
-    private async Task<SecretItem> ChangeAsync(Func<ValueTask<StoredSecretVersion>> change)
-    {
-        var before = store.Current;
-        var version = await change();
-        var state = store.Current;
-        return SecretLists.ToItem(state, version) with
-        {
-            Restarts = [.. SecretItemMapper.FindRestarts(before, state, version)],
-        };
     }
 
     private static SecretEtagPrecondition GetPrecondition(MutatingApiRequest request) =>

@@ -14,7 +14,7 @@ namespace Gantry.Manager.Features.Secrets;
 /// <summary>Stores a new version of a secret or config, and updates the services that use it.</summary>
 internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher cipher, IdGenerator ids, TimeProvider time)
 {
-    public ValueTask<StoredSecretVersion> RunAsync(
+    public ValueTask<SecretItem> RunAsync(
         SecretKind kind,
         string name,
         PutSecretRequest request,
@@ -37,13 +37,14 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher ciphe
                     throw ApiProblemFactory.CreateRefused(
                         $"The {SecretKindNames.Format(kind)} {name} does not belong to stack {stack}. Choose another name, or set it by its full name and without a stack."
                     );
-                return Apply(
+                var version = Apply(
                     new ChangeContext(tx, call.Actor, time.GetUtcNow(), ids),
                     cipher,
                     encrypted,
                     condition,
                     request.Stack
                 );
+                return SecretItemMapper.ToChangedItem(tx, version, call.IsDryRun);
             },
             call.IsDryRun,
             ct
@@ -109,6 +110,7 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher ciphe
             var next = service with
             {
                 FileSpec = service.FileSpec with { Container = With(service.FileSpec.Container, newest) },
+                Rollback = HasFailedWith(context, service, existing) ? null : service.Rollback,
                 UpdatedAt = context.Now,
             };
             context.Tx.PutRevised(next, context.Now);
@@ -117,6 +119,12 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher ciphe
 
         return newest;
     }
+
+    // The new update then takes the place of the failed one. The failure of another change stays on record.
+    private static bool HasFailedWith(ChangeContext context, Service service, StoredSecretVersion? version) =>
+        version?.FailedIn?.Contains(service.Stack) is true
+        && context.FindLatestDeployment(service.Stack, service.Name)
+            is { Service: not null, State: DeploymentState.Failed };
 
     private static ContainerSpec With(ContainerSpec container, StoredSecretVersion newest)
     {

@@ -46,7 +46,7 @@ public sealed class SecretTests
         var changed = await SetAsync(rig, "secrets", "two");
 
         Assert.Equal(
-            [new SecretRestart("shop_web", rig.Store.Current.GetDeployments("shop").Last().Id)],
+            [new SecretRestart("shop_web", rig.Store.Current.GetDeployments("shop").Last().Id, "shop")],
             changed.Restarts
         );
     }
