@@ -22,10 +22,13 @@ internal sealed class TransferBar(Printer printer)
         printer.Flush();
     }
 
+    public static string FormatAmount(TransferProgress progress) =>
+        $"{ByteSizeFormatter.Format(Math.Min(progress.Bytes, progress.TotalBytes))} of {ByteSizeFormatter.Format(progress.TotalBytes)}";
+
     private static string Format(TransferProgress progress)
     {
         var copied = Math.Min(progress.Bytes, progress.TotalBytes);
         var bar = new string('=', (int)(Width * copied / progress.TotalBytes)).PadRight(Width);
-        return $"[{bar}] {ByteSizeFormatter.Format(copied)} of {ByteSizeFormatter.Format(progress.TotalBytes)}";
+        return $"[{bar}] {FormatAmount(progress)}";
     }
 }

@@ -49,6 +49,18 @@ public sealed class StackBackupTests
     }
 
     [Fact]
+    public async Task A_long_backup_says_that_it_goes_on_without_a_terminal()
+    {
+        await using var cluster = await StartAsync();
+        DelayPause(cluster["two"], seconds: 20);
+
+        var run = await cluster.RunAsync("backup run shop");
+
+        Assert.Contains("is still running", run.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("running", run.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_node_that_loses_power_during_the_snapshot_does_not_hold_up_the_stack()
     {
         await using var cluster = await StartAsync();

@@ -16,6 +16,8 @@ namespace Gantry.Cli.Commands.Backups;
 /// <summary><c>gantry backup …</c></summary>
 internal static class BackupCommands
 {
+    private static readonly TimeSpan NoteInterval = TimeSpan.FromSeconds(15);
+
     /// <summary>The server may have to read repositories that it does not know yet.</summary>
     public static readonly TimeSpan CatalogTimeout = TimeSpan.FromMinutes(5);
 
@@ -75,17 +77,8 @@ internal static class BackupCommands
                     BackupApi.Run.Bind(new RunBackupRequest(name, context.Get(noPin))),
                     ct
                 );
-                var (names, bar) = (first.Requested ?? [name], new TransferBar(context.Printer));
-                var status = await ClusterStatusCommand.WaitAsync(
-                    context,
-                    current =>
-                    {
-                        var running = current.Backups.FirstOrDefault(b => names.Contains(b.Name) && b.IsInProgress);
-                        bar.Show(running?.Progress);
-                        return running is null;
-                    },
-                    ct
-                );
+                var names = first.Requested ?? [name];
+                var status = await WaitForBackupsAsync(context, names, ct);
                 PrintResults(context.Printer, status, names);
                 if (context.Get(service) is null)
                     context.Printer.WriteNote(
@@ -93,6 +86,41 @@ internal static class BackupCommands
                     );
                 return ExitCode.Ok;
             });
+    }
+
+    private static Task<ClusterStatus> WaitForBackupsAsync(
+        CommandContext context,
+        IReadOnlyList<string> names,
+        CancellationToken ct
+    )
+    {
+        var bar = new TransferBar(context.Printer);
+        var startedAt = context.Time.GetTimestamp();
+        var nextNote = NoteInterval;
+        return ClusterStatusCommand.WaitAsync(
+            context,
+            status =>
+            {
+                var running = status.Backups.FirstOrDefault(b => names.Contains(b.Name) && b.IsInProgress);
+                bar.Show(running?.Progress);
+                if (running is null)
+                    return true;
+
+                // Without a terminal there is no bar. Standard output has only the IDs, for scripts.
+                var elapsed = context.Time.GetElapsedTime(startedAt);
+                if (!context.Printer.IsTerminal && elapsed >= nextNote)
+                {
+                    var copied = running.Progress is { } progress ? $": {TransferBar.FormatAmount(progress)}" : "";
+                    context.Printer.WriteNote(
+                        $"The backup of {running.Name} is still running after {AgeFormatter.FormatShort(elapsed)}{copied}."
+                    );
+                    nextNote = elapsed + NoteInterval;
+                }
+
+                return false;
+            },
+            ct
+        );
     }
 
     public static Command CreateKey(SharedArguments shared)
