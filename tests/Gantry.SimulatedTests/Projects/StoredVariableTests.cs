@@ -271,6 +271,21 @@ public sealed class StoredVariableTests
         Assert.Contains("not valid UTF-8 in line 3", result.Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Stack_config_names_the_stored_variables_that_it_does_not_use()
+    {
+        await using var cluster = await StartAsync(Shop, "A=laptop\n");
+        Assert.Empty((await cluster.RunAsync("stack config")).Error);
+        await cluster.RunAsync("env set B=s3cret UNUSED=1");
+
+        var config = await cluster.RunAsync("stack config");
+
+        Assert.Contains("stored values of B, which", config.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("s3cret", config.Out + config.Error, StringComparison.Ordinal);
+        var offline = await cluster.RunAsync($"stack config --host unix://{cluster.GetClientPath("none.sock")}");
+        Assert.Equal((config.Out, ""), (offline.Out, offline.Error));
+    }
+
     private static async Task<TestCluster> StartAsync(string compose, string dotenv)
     {
         var cluster = await TestCluster.StartAsync();

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text;
+using System.Text.RegularExpressions;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
@@ -14,6 +15,8 @@ namespace Gantry.Cli.Commands.Stacks;
 /// <summary>Prints the output that the options of <c>config</c> select.</summary>
 internal sealed class ComposeConfigPrinter(CommandContext context, ComposeConfigOptions options)
 {
+    private static readonly TimeSpan ServerTimeout = TimeSpan.FromSeconds(2);
+
     private readonly string? _output = context.Get(options.Output);
 
     private Option[] Parts =>
@@ -39,6 +42,8 @@ internal sealed class ComposeConfigPrinter(CommandContext context, ComposeConfig
         var text = context.Get(options.NoInterpolate)
             ? ReadProject(gathered, interpolates: false).Write(format)
             : FormatResolved(reader, gathered, format);
+        if (!context.Get(options.NoInterpolate) && !context.Get(context.Common.Silent))
+            await NoteStoredVariablesAsync(gathered, ct);
         return await PrintAsync(text, ct);
     }
 
@@ -59,6 +64,36 @@ internal sealed class ComposeConfigPrinter(CommandContext context, ComposeConfig
             .GetConfig.Bind(stack ?? throw CliException.CreateUsageError("--deployed needs the name of a stack."))
             .WithQuery("format", GetOutputFormat() == ComposeOutputFormat.Json ? "json" : "yaml");
         return await PrintAsync((await context.Api.CallAsync(request, ct)).Text, ct);
+    }
+
+    private async Task NoteStoredVariablesAsync(GatheredComposeBundle gathered, CancellationToken ct)
+    {
+        var texts = gathered.Bundle.ComposeFiles.Concat(gathered.Bundle.Files).Select(file => file.Content).ToList();
+        if (gathered.StackName is not { } stack || !texts.Exists(text => text.Contains('$')))
+            return;
+
+        var used = (await FetchStoredNamesAsync(stack, ct))
+            .Except(gathered.Bundle.OverridingVariables ?? [])
+            .Where(name => texts.Exists(text => Regex.IsMatch(text, $@"\b{Regex.Escape(name)}\b")))
+            .ToList();
+        if (used.Count > 0)
+            context.Printer.WriteNote(
+                $"This output lacks the stored values of {string.Join(", ", used)}, which a deploy uses. To see what runs: gantry stack config --deployed {stack}"
+            );
+    }
+
+    private async Task<IEnumerable<string>> FetchStoredNamesAsync(string stack, CancellationToken ct)
+    {
+        try
+        {
+            var inputs = await context.Api.CallAsync(StackApi.GetInputs.Bind(stack), ServerTimeout, ct);
+            return inputs.Variables.Keys.Order(StringComparer.Ordinal);
+        }
+        catch (CliException)
+        {
+            // The command works without a server, and without the right to read variables.
+            return [];
+        }
     }
 
     private async Task<int> PrintAsync(string text, CancellationToken ct)
