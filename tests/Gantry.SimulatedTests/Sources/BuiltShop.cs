@@ -1,6 +1,7 @@
 using Gantry.Model.Api;
 using Gantry.Model.Images;
 using Gantry.Model.Sources;
+using Gantry.Model.Stacks;
 using Gantry.SimulatedTests.Simulation;
 using Gantry.Testing;
 using Gantry.Worker.Docker;
@@ -66,6 +67,7 @@ internal sealed record BuiltShop(TestCluster Cluster, GitServer Git, SimulatedBu
             .. state.Stacks.Select(stack => $"stack {stack.Name}"),
             .. state.Secrets.Select(secret => $"secret {secret.Name}"),
             .. state.GetAll<GitSource>().Select(source => $"source {source.Stack}"),
+            .. state.GetAll<StackEnvironment>().Select(stored => $"variables {stored.Stack}"),
             .. state.GetAll<RegistryManifest>().Select(manifest => $"manifest {manifest.Repository}"),
         ];
         foreach (var engine in Cluster.Nodes.Select(node => node.Engine))

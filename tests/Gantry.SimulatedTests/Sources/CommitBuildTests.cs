@@ -86,6 +86,51 @@ public sealed class CommitBuildTests
         Assert.Equal(["v2"], shop.ListVersions());
     }
 
+    [Fact]
+    public async Task The_log_of_a_failed_build_hides_a_variable_from_a_viewer_after_it_was_replaced()
+    {
+        const string Password = "never-released-1";
+        await using var shop = await BuiltShop.StartAsync();
+        var cluster = shop.Cluster;
+        shop.Builder.SetLog(cluster, $"#1 RUN login {Password}");
+        await shop.PushAsync("'${V:-v1}', PASSWORD: '${PASSWORD:-none}'");
+        await cluster.RunAsync(shop.Follow);
+        await cluster.RunAsync($"env set -p shop V=broken PASSWORD={Password} --yes", ExitCode.DeploymentFailed);
+        await cluster.RunAsync("user create ana --role viewer --no-password");
+        var viewer = (await cluster.RunAsync("token create ci --user ana")).Out.Trim();
+        await cluster.RunAsync("user create bo --role deployer --no-password");
+        var deployer = (await cluster.RunAsync("token create cd --user bo")).Out.Trim();
+
+        // The last of these builds removes the job that has failed. Its node keeps the log.
+        foreach (var version in (string[])["v2", "v3", "v4"])
+        {
+            await cluster.RunAsync($"env set -p shop V={version} PASSWORD=next-{version} --yes");
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
+            Assert.Contains(Password, (await cluster.RunAsync("logs shop")).Out, StringComparison.Ordinal);
+
+            cluster.Client["GANTRY_TOKEN"] = viewer;
+            var log = (await cluster.RunAsync("logs shop")).Out;
+            cluster.Client["GANTRY_TOKEN"] = deployer;
+
+            Assert.Contains("RUN login", log, StringComparison.Ordinal);
+            Assert.DoesNotContain(Password, log, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task A_variable_that_is_set_during_the_first_build_is_in_the_image_of_the_first_release()
+    {
+        await using var shop = await BuiltShop.StartAsync();
+        var commit = await shop.PushAsync("'${V:-slow}'");
+        await shop.Cluster.RunAsync($"{shop.Follow} --detach");
+        await shop.Cluster.AdvanceUntilAsync(() => !shop.Builder.Builds.IsEmpty);
+
+        await shop.Cluster.RunAsync("env set -p shop V=v2 --yes");
+
+        await shop.WaitForAsync(commit, "current");
+        Assert.Equal(["v2"], shop.ListVersions());
+    }
+
     [Theory]
     [InlineData("*\n! src")]
     [InlineData("*\n!**.js")]

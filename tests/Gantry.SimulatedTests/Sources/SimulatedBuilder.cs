@@ -22,14 +22,20 @@ internal sealed class SimulatedBuilder
     public static async Task<SimulatedBuilder> AddAsync(TestCluster cluster, params string[] labelled)
     {
         var builder = new SimulatedBuilder();
-        foreach (var node in cluster.Nodes)
-            node.Engine.AddRemoteImage(
-                ClusterBuild.DefaultBuilderImage,
-                new SimulatedImage { Exec = builder.Run, Output = ["#1 building"] }
-            );
+        builder.SetLog(cluster, "#1 building");
         foreach (var node in labelled)
             await cluster.RunAsync($"node update {node} --label-add gantry.build=true");
         return builder;
+    }
+
+    /// <summary>Sets what the container of each build prints. Call it before the first build.</summary>
+    public void SetLog(TestCluster cluster, string line)
+    {
+        foreach (var node in cluster.Nodes)
+            node.Engine.AddRemoteImage(
+                ClusterBuild.DefaultBuilderImage,
+                new SimulatedImage { Exec = Run, Output = [line] }
+            );
     }
 
     /// <param name="more">Further keys of the service <c>web</c>.</param>

@@ -26,6 +26,7 @@ internal sealed class StackValueCache(DataKeyCipher cipher)
             .. services.SelectMany(service => (object[])[service.FileSpec, service.Overrides]),
             .. secrets,
             state.GetEnvironment(stack).SealedVariables,
+            state.GetEnvironment(BuildValueHistory.GetEnvironmentName(stack)).SealedVariables,
         ];
         if (
             newest is not null
@@ -54,16 +55,19 @@ internal sealed class StackValueCache(DataKeyCipher cipher)
         return values;
     }
 
-    // A build prints a new variable before any revision has it.
-    private List<Bundle> OpenBundles(Snapshot state, string stack, List<StackRevision> revisions)
-    {
-        var isReadable =
-            state.GetEnvironment(stack).SealedVariables is [_, ..] ciphertext && cipher.CanOpen(ciphertext);
-        return
+    // A build prints variables that no revision has yet, or ever gets.
+    private List<Bundle> OpenBundles(Snapshot state, string stack, List<StackRevision> revisions) =>
         [
             .. revisions.Select(TryOpen).OfType<Bundle>(),
-            new Bundle([], [], isReadable ? cipher.OpenVariables(state, stack) : [], []),
+            OpenVariables(state, stack),
+            OpenVariables(state, BuildValueHistory.GetEnvironmentName(stack)),
         ];
+
+    private Bundle OpenVariables(Snapshot state, string environment)
+    {
+        var isReadable =
+            state.GetEnvironment(environment).SealedVariables is [_, ..] ciphertext && cipher.CanOpen(ciphertext);
+        return new Bundle([], [], isReadable ? cipher.OpenVariables(state, environment) : [], []);
     }
 
     // A log outlives the version of a secret that its container had. A build's secrets are in no container.

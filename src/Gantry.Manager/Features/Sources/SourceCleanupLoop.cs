@@ -3,6 +3,7 @@ using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Features.Sources.Builds;
 using Gantry.Manager.Features.Sources.Previews;
+using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
@@ -81,6 +82,7 @@ internal sealed partial class SourceCleanupLoop(
         ListAbandonedSources(state).Any()
         || ListAbandonedRuns(state).Any()
         || ListOldJobs(state).Any()
+        || BuildValueHistory.ListOrphans(state).Any()
         || PreviewReconciler.ListOrphans(state).Any();
 
     /// <summary>Lists the sources whose operation has timed out, was cancelled, or has lost its builder too often.</summary>
@@ -157,6 +159,8 @@ internal sealed partial class SourceCleanupLoop(
             tx.Put(run with { State = JobRunState.Cancelled, Reason = "The build was stopped.", FinishedAt = now });
         foreach (var job in ListOldJobs(tx.Base).TakeWhile(_ => !tx.IsFull))
             RemoveJob(tx, job);
+        foreach (var history in BuildValueHistory.ListOrphans(tx.Base).TakeWhile(_ => !tx.IsFull))
+            tx.Remove(history);
         foreach (var orphan in PreviewReconciler.ListOrphans(tx.Base).TakeWhile(_ => !tx.IsFull))
             PreviewReconciler.Remove(
                 new ChangeContext(tx, Actor.Manager, now, ids),

@@ -3,6 +3,7 @@ using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Images;
+using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
@@ -13,6 +14,7 @@ namespace Gantry.Manager.Features.Sources.Builds;
 /// <summary>Builds the missing images of a commit in a builder, and puts them into the cluster's registry.</summary>
 internal sealed class CommitImageBuilder(
     StateStore store,
+    DataKeyCipher cipher,
     BuildSecretReader secrets,
     BlobStore blobs,
     PushLeases leases,
@@ -34,7 +36,13 @@ internal sealed class CommitImageBuilder(
 
         var missing = files.Images.Missing.ToDictionary(image => image.Service.Name, image => image.Hash);
         var services = files.ListBuilds();
-        var values = await secrets.ReadAsync(stack, services, files.ResolveVariables(), caller, ct);
+        var bundle = files.ResolveVariables();
+        var values = await secrets.ReadAsync(stack, services, bundle, caller, ct);
+        var variables = bundle.Variables.Where(variable => variable.Key != CommitInputHasher.CommitVariable);
+        await store.UpdateAsync(
+            tx => BuildValueHistory.Add(tx, cipher, stack.Name, variables.Select(variable => variable.Value)),
+            ct
+        );
         await builder.SendSecretsAsync(values, secrets.CreateDockerConfig(stack.Name), ct);
         await builder.SendFilesAsync(files.Checkout.Root, ct);
 
