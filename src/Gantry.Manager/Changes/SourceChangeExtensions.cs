@@ -18,14 +18,7 @@ internal static class SourceChangeExtensions
         if (context.Tx.State.FindByName<GitSource>(stack) is not { IsPaused: false } source)
             return [];
         var reason = $"New commits are not deployed to stack {stack}, because {context.Actor} {cause}.";
-        context.Tx.Put(
-            source with
-            {
-                IsPaused = true,
-                PauseReason = new(reason, context.Now),
-                UpdatedAt = context.Now,
-            }
-        );
+        context.Tx.Put(source.SetPaused(true, context.Now, new(reason, context.Now)));
         context.RecordEvent(SourceEventType.Paused, reason, stack);
         return [$"{reason} To follow the repository again: gantry source resume {stack}"];
     }

@@ -4,7 +4,7 @@ using Gantry.Model.Secrets;
 
 namespace Gantry.Model.Sources;
 
-/// <summary>The git repository that a stack follows. See decision 0063.</summary>
+/// <summary>The git repository that a stack follows. See decision 0063. <see cref="SourceRules"/> changes its status.</summary>
 /// <param name="SealedCredentials">The <see cref="GitCredentials"/> as JSON, encrypted with the data key.</param>
 public sealed record GitSource(string Stack, GitSettings Settings, byte[] SealedCredentials) : IEncryptedObject
 {
@@ -91,28 +91,6 @@ public sealed record GitSource(string Stack, GitSettings Settings, byte[] Sealed
         get;
         init => field = value is [] ? null : value;
     }
-
-    /// <summary>Returns it after a commit was read, without the waits and problems of the last one. That ends a build in progress.</summary>
-    public GitSource WithCommit(GitCommit commit) =>
-        this with
-        {
-            Commit = commit,
-            HasNewSettings = false,
-            Wait = null,
-            Refusal = null,
-            FetchFailure = null,
-            VariableAttempt = FindOpenAttempt(),
-            Build = Build is null ? null : Build with { Stage = CommitBuildStage.Ended },
-        };
-
-    /// <summary>Returns it after a change of what its commit is read with, so that a poll reads that again at once.</summary>
-    public GitSource RequestReread(DateTimeOffset now) =>
-        this with
-        {
-            HasNewSettings = true,
-            UpdatedAt = now,
-            PollRequests = PollRequests + 1,
-        };
 
     /// <returns>Null unless a change of variables waits for its release.</returns>
     public VariableAttempt? FindOpenAttempt() => VariableAttempt is { Problem: null } open ? open : null;

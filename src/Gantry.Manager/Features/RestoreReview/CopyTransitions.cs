@@ -142,7 +142,7 @@ internal static class CopyTransitions
                 }
             );
         foreach (var source in state.GetAll<GitSource>())
-            tx.Put(source with { IsPaused = true });
+            tx.Put(source.SetPaused(true, source.UpdatedAt, source.PauseReason));
         foreach (var channel in state.GetAll<NotificationChannel>())
             tx.Put(channel with { Open = [], Queue = [] });
         foreach (var forwarding in state.GetAll<AuditForwarding>())

@@ -169,11 +169,7 @@ internal sealed class CommitDeployer(
 
         GitSource? PrepareSource(ChangeContext context, ImageLookupResults found) =>
             !files.Images.HasLostImage(context.Tx.State) && prepare(context) is { } stored
-                ? stored.WithCommit(commit) with
-                {
-                    Input = input.ToRecord(context, stored.Input, commit, found.Digests),
-                    HiddenVariables = hidden,
-                }
+                ? stored.Accept(commit, input.ToRecord(context, stored.Input, commit, found.Digests), hidden)
                 : null;
     }
 
@@ -225,14 +221,8 @@ internal sealed class CommitDeployer(
                     BuildJob = source.FindBuildJob(),
                 }
             );
-        tx.Put(
-            source with
-            {
-                Revision = tx.State.FindNewestRevision(source.Stack)?.GetFilesRevision(),
-                VariableAttempt = null,
-                Warnings = SourcePoller.Summarize(outcome.WarningGroups),
-            }
-        );
+        var revision = tx.State.FindNewestRevision(source.Stack)?.GetFilesRevision();
+        tx.Put(source.Release(revision).SetWarnings(SourcePoller.Summarize(outcome.WarningGroups)));
     }
 
     private async Task<(DeployRequest Request, List<string> Notes)> CreateRequestAsync(

@@ -119,8 +119,11 @@ internal sealed partial class SourceOperations(
                 : await SaveAsync(source, condition, call, Prepare, ct);
         return report with { Warnings = [.. setup.Warnings, .. report.Warnings] };
 
-        GitSource? Prepare(ChangeContext context) =>
-            AcceptImages(previews.Commit(context, setup, ApplySettings(context, source, previous)), update);
+        GitSource? Prepare(ChangeContext context)
+        {
+            var next = previews.Commit(context, setup, ApplySettings(context, source, previous));
+            return update.AcceptsImages ? next?.AcceptImages() : next;
+        }
     }
 
     /// <summary>Deploys the newest commit, even if it was tried before, or the source is paused.</summary>
@@ -154,8 +157,7 @@ internal sealed partial class SourceOperations(
         store.UpdateAsync(
             tx =>
             {
-                var source = Get(tx.State, stack);
-                source = source with { PollRequests = source.PollRequests + 1 };
+                var source = Get(tx.State, stack).RequestPoll();
                 tx.Put(source);
                 return source;
             },
@@ -175,13 +177,7 @@ internal sealed partial class SourceOperations(
                 var source = Get(tx.State, stack);
                 if (source.IsPaused == isPaused && source.PauseReason is null)
                     return source;
-                source = source with
-                {
-                    IsPaused = isPaused,
-                    PauseReason = null,
-                    UpdatedAt = time.GetUtcNow(),
-                    PollRequests = source.PollRequests + 1,
-                };
+                source = source.SetPaused(isPaused, time.GetUtcNow());
                 tx.Put(source);
                 return isPaused
                     ? Record(tx, source, call, SourceEventType.Paused, "paused")
@@ -353,18 +349,8 @@ internal sealed partial class SourceOperations(
                     return new StackChangeOutcome.PreconditionFailed(stale);
                 if (WithPinnedRef(prepare(context), reference) is not { } next)
                     return CommitDeployer.CreateConflict(stack);
-                var isToBeRead =
-                    next.HasNewSettings
-                    || next.Refusal is not null
-                    || GitSettingsChanges.HasNewSelection(Get(state, stack).Settings, next.Settings);
-                context.Tx.Put(
-                    next with
-                    {
-                        HasNewSettings = isToBeRead,
-                        FetchFailure = null,
-                        PollRequests = next.PollRequests + 1,
-                    }
-                );
+                var hasNewSelection = GitSettingsChanges.HasNewSelection(Get(state, stack).Settings, next.Settings);
+                context.Tx.Put(next.ApplyAtNextPoll(hasNewSelection));
                 return new StackChangeOutcome.Unchanged(
                     stack,
                     $"The settings apply to the next poll of {stack}{(next.IsPaused ? $", after 'gantry source resume {stack}'" : "")}."
@@ -386,14 +372,6 @@ internal sealed partial class SourceOperations(
             throw ApiProblemFactory.CreateRefused(ex.Message);
         }
     }
-
-    private static GitSource? AcceptImages(GitSource? source, UpdateSourceRequest update) =>
-        update.AcceptsImages && source?.Input is { } input
-            ? source with
-            {
-                Input = input with { Builds = [.. input.Builds.Select(build => build with { Outdated = null })] },
-            }
-            : source;
 
     private static GitSource? WithPinnedRef(GitSource? source, string reference) =>
         source is null ? null : source with { PinnedRef = reference == GitClient.Head ? null : reference };

@@ -71,7 +71,7 @@ internal sealed class SourcePoller(
                 if (isDue)
                     waiting.Add(source.Stack);
                 if (source.FetchFailure is not null)
-                    await UpdateAsync(source, (_, current) => current with { FetchFailure = null }, ct);
+                    await UpdateAsync(source, (_, current) => current.EndFetchFailure(), ct);
             }
         }
         catch (Exception ex) when (ex is not StoreUnavailableException && !ct.IsCancellationRequested)
@@ -140,23 +140,12 @@ internal sealed class SourcePoller(
         DateTimeOffset now
     )
     {
-        var attempt = source.FindOpenAttempt() is { } open ? open with { Problem = Truncate(reason) } : null;
-        if (attempt?.RunningCommit == commit.Id)
-            return RefuseVariables(tx, source.WithCommit(commit) with { VariableAttempt = attempt }, now);
-
+        source = source.Refuse(commit, Truncate(reason), now);
+        var subject = source.Refusal is null
+            ? $"The change of {string.Join(", ", source.VariableAttempt!.Names)}"
+            : $"Commit {commit}";
         var message =
-            $"Commit {commit} was not deployed to stack {source.Stack}. See why with: gantry source inspect {source.Stack}";
-        tx.AddEvent(new ClusterEvent(now, SourceEventType.Refused, message) { Stack = source.Stack });
-        source = source.WithCommit(commit) with { Refusal = new(Truncate(reason), now), VariableAttempt = attempt };
-        tx.Put(source);
-        return source;
-    }
-
-    // The commit still runs, with the values from before.
-    private static GitSource RefuseVariables(Transaction tx, GitSource source, DateTimeOffset now)
-    {
-        var message =
-            $"The change of {string.Join(", ", source.VariableAttempt!.Names)} was not deployed to stack {source.Stack}. See why with: gantry source inspect {source.Stack}";
+            $"{subject} was not deployed to stack {source.Stack}. See why with: gantry source inspect {source.Stack}";
         tx.AddEvent(new ClusterEvent(now, SourceEventType.Refused, message) { Stack = source.Stack });
         tx.Put(source);
         return source;
@@ -178,14 +167,7 @@ internal sealed class SourcePoller(
         ChangeResponseMapper.ThrowIfRefused(report);
         var warnings = Summarize(report.GroupWarnings());
         if (warnings.Count > 0 && report.BuildingCommit is null)
-            await UpdateAsync(
-                source with
-                {
-                    Commit = commit,
-                },
-                (_, current) => current with { Warnings = warnings },
-                ct
-            );
+            await UpdateAsync(source with { Commit = commit }, (_, current) => current.SetWarnings(warnings), ct);
     }
 
     // A commit that waits is downloaded again only when one of its images has arrived, or its time is over. It then waits
@@ -272,10 +254,7 @@ internal sealed class SourcePoller(
                         SourceEventType.Waiting,
                         Truncate($"Commit {commit} of stack {source.Stack} waits for {names}.")
                     );
-                return current.WithCommit(commit) with
-                {
-                    Wait = new(missing.Images, missing.Message, earlier?.Since ?? now),
-                };
+                return current.AwaitImages(commit, new(missing.Images, missing.Message, earlier?.Since ?? now));
             },
             ct
         );
@@ -298,10 +277,7 @@ internal sealed class SourcePoller(
                             SourceEventType.Failed,
                             $"Stack {source.Stack} cannot follow its repository. {Truncate(reason)}"
                         );
-                    return current with
-                    {
-                        FetchFailure = new(Truncate(reason), current.FetchFailure?.Since ?? time.GetUtcNow()),
-                    };
+                    return current.FailFetch(Truncate(reason), time.GetUtcNow());
                 },
                 ct
             );

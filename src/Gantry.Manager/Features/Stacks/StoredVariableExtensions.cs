@@ -136,12 +136,7 @@ internal static class StoredVariableExtensions
                 .OfType<GitSource>()
                 .ToList()
         )
-            context.Tx.Put(
-                source.RequestReread(context.Now) with
-                {
-                    Input = source.Input is { } input ? input with { Hash = "" } : null,
-                }
-            );
+            context.Tx.Put(source.RequestRedeploy(context.Now));
     }
 
     /// <returns>The sorted names whose values differ, or that only one side has.</returns>

@@ -37,13 +37,7 @@ internal static class VariableChanges
             is { } source
                 and ({ HiddenVariables: not null } or { VariableAttempt.Problem: not null })
         )
-            tx.Put(
-                source with
-                {
-                    HiddenVariables = source.HiddenVariables?.Except(names).ToList(),
-                    VariableAttempt = source.FindOpenAttempt(),
-                }
-            );
+            tx.Put(source.DecideVariables(names));
     }
 
     /// <summary>Returns the source that would build the images of a revision again; null if its files are not from a commit.</summary>
@@ -67,17 +61,8 @@ internal static class VariableChanges
     {
         var (tx, stack, names) = (context.Tx, cause.Base.Stack, ListNames(cause.Change));
         var source = tx.State.FindByName<GitSource>(stack)!;
-        var open = source.FindOpenAttempt();
-        var runsCommit =
-            source is { Refusal: null, Wait: null, Build: null or { Stage: CommitBuildStage.Ended } }
-            && source.Revision == cause.Base.GetFilesRevision();
-        var attempt = new VariableAttempt(
-            [.. names.Union(open?.Names ?? [])],
-            runsCommit ? source.Commit!.Id : open?.RunningCommit,
-            acceptedDangers
-        );
         tx.SetApplied(stack, names, isApplied: false);
-        tx.Put(source.RequestReread(context.Now) with { VariableAttempt = attempt });
+        tx.Put(source.AttemptVariables(names, cause.Base.GetFilesRevision(), acceptedDangers, context.Now));
         return new StackChangeOutcome.Unchanged(stack) { BuildingCommit = source.Commit!.Id };
     }
 }

@@ -102,10 +102,7 @@ internal sealed class BuildRun(
     private async Task<Service?> StartJobAsync(CancellationToken ct)
     {
         // That stops the job of an earlier attempt.
-        await UpdateAsync(
-            (change, source) => change.Tx.Put(source with { Build = source.Build! with { Job = null } }),
-            ct
-        );
+        await UpdateAsync((change, source) => change.Tx.Put(source.SetBuildJob(null)), ct);
         if (!IsDue(attempt.State))
             await attempt.LogAsync("It waits for a builder that is ready and free.", ct);
 
@@ -150,7 +147,7 @@ internal sealed class BuildRun(
                 ),
             request: null
         );
-        tx.Put(source with { Build = source.Build! with { Job = run.Service } });
+        tx.Put(source.SetBuildJob(run.Service));
         return tx.State.Find(run.ServiceId);
     }
 
@@ -163,10 +160,7 @@ internal sealed class BuildRun(
 
         // Stored variables may have changed the arguments since the build was queued.
         var tags = files.Images.ListTags(build.Architecture);
-        await UpdateAsync(
-            (change, current) => change.Tx.Put(current with { Build = current.Build! with { Tags = tags } }),
-            ct
-        );
+        await UpdateAsync((change, current) => change.Tx.Put(current.SetBuildTags(tags)), ct);
 
         _builder = new BuilderSession(nodeClient, await WaitForBuilderAsync(job, ct), job.Container.Limits.MemoryBytes);
         await attempt.LogAsync($"See its log with: gantry logs {job.FullName}", ct);
@@ -212,14 +206,7 @@ internal sealed class BuildRun(
         await UpdateAsync(Defer, ct);
     }
 
-    private static void Defer(ChangeContext change, GitSource source) =>
-        change.Tx.Put(
-            source with
-            {
-                Build = source.Build! with { Stage = CommitBuildStage.Deferred },
-                PollRequests = source.PollRequests + 1,
-            }
-        );
+    private static void Defer(ChangeContext change, GitSource source) => change.Tx.Put(source.DeferBuild());
 
     private async Task FinishAsync(bool hasSucceeded, CancellationToken ct)
     {

@@ -50,7 +50,7 @@ internal static class BuildStarter
             IsRebuild = files.Checkout.IsRebuild,
             Answers = call.IsUnattended ? null : new(call.AcceptedDangers, call.FileAnswers),
         };
-        tx.Put(source.WithCommit(commit) with { Build = build });
+        tx.Put(source.StartBuild(commit, build));
         context.RecordEvent(
             SourceEventType.Building,
             $"Commit {commit} of stack {name} needs a build of {files.Images.FormatMissing()}.",

@@ -103,16 +103,7 @@ internal static class PreviewReconciler
             else if (!branches.MayHavePreview(branch))
                 Remove(context, stack, "its branch was deleted, or no longer matches");
             else if (pushed.Remove(branch))
-                Update(
-                    context,
-                    parent,
-                    stack,
-                    source with
-                    {
-                        PushedAt = context.Now,
-                        PollRequests = source.PollRequests + 1,
-                    }
-                );
+                Update(context, parent, stack, source.RequestPoll() with { PushedAt = context.Now });
             else if (context.Now - source.PushedAt >= PreviewSettings.MaxIdleTime)
                 Remove(context, stack, $"its branch has had no push for {PreviewSettings.MaxIdleTime.Days} days");
             else
