@@ -29,6 +29,9 @@ public sealed class ApiException(
     /// <inheritdoc cref="ApiProblem.FileConflicts"/>
     public IReadOnlyList<FileConflict> FileConflicts { get; init; } = [];
 
+    /// <inheritdoc cref="ApiProblem.NextStep"/>
+    public NextStep? NextStep { get; init; }
+
     public bool IsUnanswered => status == 0;
 
     public bool NeedsLogin => status == HttpStatusCode.Unauthorized;

@@ -170,6 +170,7 @@ public class GantryClient(HttpClient http, TimeProvider time)
             Code = problem?.Code,
             Dangers = problem?.Dangers ?? [],
             FileConflicts = problem?.FileConflicts ?? [],
+            NextStep = problem?.NextStep,
         };
     }
 }

@@ -44,7 +44,11 @@ internal static class ApiProblemTranslator
     }
 
     public static CliException ToException(ApiProblem problem) =>
-        new(GetExitCode(problem.Code, problem.Status), problem.Detail, GetHint(problem))
+        new(
+            GetExitCode(problem.Code, problem.Status),
+            problem.GetReason(),
+            problem.NextStep?.ToString() ?? GetHint(problem)
+        )
         {
             Details = [.. (problem.Problems ?? []).SelectMany(p => p.TrimEnd('\n').Split('\n'))],
             Code = problem.Code,

@@ -4,8 +4,8 @@ namespace Gantry.Manager.Changes;
 internal static class NotFoundErrors
 {
     public static StackChangeOutcome CreateForStack(string name) =>
-        new StackChangeOutcome.NotFound($"Stack '{name}' not found. List stacks with 'gantry stack ls'.");
+        new StackChangeOutcome.NotFound($"Stack '{name}' not found. ") { NextStep = NextSteps.ListStacks() };
 
     public static StackChangeOutcome CreateForService(string name) =>
-        new StackChangeOutcome.NotFound($"Service '{name}' no longer exists. List services with 'gantry service ls'.");
+        new StackChangeOutcome.NotFound($"Service '{name}' no longer exists. ") { NextStep = NextSteps.ListServices() };
 }

@@ -18,8 +18,11 @@ internal static class RestoreGuard
             return outcome;
         tx.Reset();
         return new StackChangeOutcome.Rejected(
-            $"Stack '{name}' cannot start while operation {restore.Id} restores its volumes. Wait for that, or cancel it: gantry operation ls"
-        );
+            $"Stack '{name}' cannot start while operation {restore.Id} restores its volumes. "
+        )
+        {
+            NextStep = NextSteps.CancelOperation(restore.Id),
+        };
     }
 
     private static bool StartsService(Transaction tx, string name)

@@ -23,6 +23,9 @@ internal abstract record StackChangeOutcome
     /// <summary>The dangers that were not accepted. A dry run reports them with its plan.</summary>
     public IReadOnlyList<Danger> Dangers { get; init; } = [];
 
+    /// <summary>For a refusal: one of the <see cref="NextSteps"/>, or null.</summary>
+    public NextStep? NextStep { get; init; }
+
     public StackChangeOutcome WithWarnings(IReadOnlyList<WarningGroup> groups) =>
         this with
         {
@@ -90,6 +93,9 @@ internal abstract record StackChangeOutcome
         /// <summary>The individual reasons, if there are several.</summary>
         public IReadOnlyList<string> Problems { get; private init; } = [];
     }
+
+    /// <summary>An image must be built, and no node may build.</summary>
+    public sealed record NoBuilder(string Reason) : StackChangeOutcome;
 
     /// <summary>The change is possible, but this caller may not make it.</summary>
     public sealed record Forbidden(string Reason) : StackChangeOutcome;

@@ -8,4 +8,6 @@ namespace Gantry.Manager.Transport;
 internal sealed class ApiProblemException(ApiProblem problem) : Exception(problem.Detail)
 {
     public ApiProblem Problem => problem;
+
+    public ApiProblemException WithNextStep(NextStep next) => new(problem.WithNextStep(next));
 }

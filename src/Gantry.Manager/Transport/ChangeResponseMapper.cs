@@ -12,7 +12,7 @@ internal static class ChangeResponseMapper
     public static void ThrowIfRefused(StackChangeReport report)
     {
         if (report.Outcome.IsRefusal)
-            throw ToProblem(report.Outcome);
+            throw new ApiProblemException(ToProblem(report.Outcome));
     }
 
     /// <param name="isMinimal">Whether to omit the details of the plan from the response.</param>
@@ -23,7 +23,17 @@ internal static class ChangeResponseMapper
         return ToSuccessResponse(report, isMinimal);
     }
 
-    private static ApiProblemException ToProblem(StackChangeOutcome refusal) =>
+    public static ApiProblem ToProblem(StackChangeOutcome refusal) =>
+        CreateError(refusal).Problem.WithNextStep(refusal.NextStep);
+
+    /// <summary>Returns the text that the API has for a refusal, with one line for each of its problems.</summary>
+    public static string Describe(StackChangeOutcome refusal)
+    {
+        var problem = ToProblem(refusal);
+        return string.Join('\n', [problem.Detail, .. problem.Problems ?? []]);
+    }
+
+    private static ApiProblemException CreateError(StackChangeOutcome refusal) =>
         refusal switch
         {
             StackChangeOutcome.NotFound(var reason) => ApiProblemFactory.CreateNotFound(reason),
@@ -36,6 +46,7 @@ internal static class ChangeResponseMapper
                 problems
             ),
             StackChangeOutcome.Rejected(var reason) => ApiProblemFactory.CreateRefused(reason),
+            StackChangeOutcome.NoBuilder(var reason) => ApiProblemFactory.CreateNoBuilder(reason),
             StackChangeOutcome.Dangerous => ApiProblemFactory.CreateDangerous(refusal.Dangers),
             StackChangeOutcome.Forbidden(var reason) => ApiProblemFactory.CreateForbidden(reason),
             StackChangeOutcome.InvalidCompose(var problems) => ApiProblemFactory.CreateInvalidCompose(problems),

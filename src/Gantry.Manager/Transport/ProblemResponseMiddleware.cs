@@ -3,6 +3,7 @@ using System.Text.Json;
 using Gantry.Backup;
 using Gantry.Host.Files;
 using Gantry.Host.Restic;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
@@ -116,6 +117,7 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
         failure switch
         {
             ApiProblemException known => known,
+            ChangeRefusedException refused => new(ChangeResponseMapper.ToProblem(refused.Refusal)),
             JsonException => ApiProblemFactory.CreateInvalidRequest(
                 $"Invalid body for {http.Request.Path}: {GetFirstSentence(failure.Message)}"
             ),

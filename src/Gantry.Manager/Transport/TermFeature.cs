@@ -1,3 +1,4 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 
 namespace Gantry.Manager.Transport;
@@ -13,7 +14,7 @@ internal sealed record TermFeature(bool IsReplicated, Func<Task<bool>> ConfirmAs
         failure switch
         {
             StoreUnavailableException { Reason: not StoreFailureReason.Full } when IsReplicated => true,
-            ApiProblemException => false,
+            ApiProblemException or ChangeRefusedException => false,
             _ => Ended.IsCancellationRequested,
         };
 }

@@ -28,4 +28,15 @@ public sealed record ApiProblem(
     /// <summary>For the code <c>file_conflict</c>: what must be answered.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<FileConflict>? FileConflicts { get; init; }
+
+    /// <summary>The command to run next, if there is one. The detail ends with it too, for clients that show only that.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public NextStep? NextStep { get; init; }
+
+    public ApiProblem WithNextStep(NextStep? next) =>
+        next is null ? this : this with { Detail = $"{Detail} {next}", NextStep = next };
+
+    /// <summary>Returns the detail without the <see cref="NextStep"/>.</summary>
+    public string GetReason() =>
+        NextStep is null ? Detail : Detail.Replace($" {NextStep}", "", StringComparison.Ordinal);
 }

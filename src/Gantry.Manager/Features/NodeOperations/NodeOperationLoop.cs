@@ -1,3 +1,4 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.NodeCalls;
@@ -48,6 +49,7 @@ internal sealed partial class NodeOperationLoop(
             ApiProblemException { Problem: var problem } => new(
                 string.Join(' ', [problem.Detail, .. problem.Problems ?? []])
             ),
+            ChangeRefusedException refused => new(ChangeResponseMapper.Describe(refused.Refusal).Replace('\n', ' ')),
             SecretsLockedException or WorkerConnectionException or StoreUnavailableException => new(exception.Message)
             {
                 IsTransient = true,

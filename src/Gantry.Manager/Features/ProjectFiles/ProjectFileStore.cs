@@ -18,12 +18,12 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
     private const int MaxNamesShown = 10;
     private const int MaxPackBytes = 4 << 20;
 
-    /// <exception cref="ApiProblemException">The blob store is full.</exception>
+    /// <exception cref="ChangeRefusedException">The blob store is full.</exception>
     public Task AddPackAsync(string stack, byte[] pack, CancellationToken ct) =>
         TranslateErrorsAsync(WriteAsync(GetPackLease(stack), pack, ct));
 
     /// <summary>Adds those chunks that the stack lacks, for files that are on this manager.</summary>
-    /// <exception cref="ApiProblemException">The blob store is full.</exception>
+    /// <exception cref="ChangeRefusedException">The blob store is full.</exception>
     public async Task AddMissingAsync(
         string stack,
         IEnumerable<string> chunks,
@@ -68,7 +68,7 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
 
     /// <summary>Stores trees on a majority of the managers.</summary>
     /// <returns>The records that the deploy must commit.</returns>
-    /// <exception cref="ApiProblemException">Chunks are missing, or the managers cannot store them.</exception>
+    /// <exception cref="ChangeRefusedException">Chunks are missing, or the managers cannot store them.</exception>
     public async Task<List<StoredProjectTree>> StoreAsync(ResolvedProjectMounts project, CancellationToken ct)
     {
         if (project.Trees.Count == 0)
@@ -81,7 +81,7 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
             var used = tree.GetChunks()
                 .Select(chunk =>
                     packs.FindPack(chunk)
-                    ?? throw ApiProblemFactory.CreateRefused(
+                    ?? throw new ChangeRefusedException(
                         "Files of the project have not reached this manager. Deploy again. With the API, first upload the missingChunks of a dry run."
                     )
                 );
@@ -194,7 +194,7 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
         }
         catch (RegistryException ex)
         {
-            throw ApiProblemFactory.CreateRefused($"Cannot store the files of the project. {ex.Message}");
+            throw new ChangeRefusedException($"Cannot store the files of the project. {ex.Message}");
         }
     }
 

@@ -3,6 +3,7 @@ using System.Text;
 using Gantry.Compose;
 using Gantry.Host.Files;
 using Gantry.Host.Processes;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -20,7 +21,7 @@ internal sealed class SopsDecryptor(StateStore store, DataKeyCipher cipher, Time
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     /// <returns>The decrypted content; that of the file itself if it is not encrypted.</returns>
-    /// <exception cref="ApiProblemException">The file cannot be decrypted.</exception>
+    /// <exception cref="ChangeRefusedException">The file cannot be decrypted.</exception>
     public async Task<byte[]> DecryptAsync(string stack, BundleFile file, CancellationToken ct)
     {
         if (SopsFile.FindFormat(file) is not { } format)
@@ -90,6 +91,6 @@ internal sealed class SopsDecryptor(StateStore store, DataKeyCipher cipher, Time
         bool Has(string part) => errors.Contains(part, StringComparison.Ordinal);
     }
 
-    private static ApiProblemException CreateError(BundleFile file, string reason) =>
-        ApiProblemFactory.CreateRefused($"Cannot decrypt {file.Path}. {reason}");
+    private static ChangeRefusedException CreateError(BundleFile file, string reason) =>
+        new ChangeRefusedException($"Cannot decrypt {file.Path}. {reason}");
 }

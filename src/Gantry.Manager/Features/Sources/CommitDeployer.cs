@@ -43,7 +43,7 @@ internal sealed class CommitDeployer(
     /// <param name="prepare">
     /// Runs first in that transaction, and returns the source to store. Null refuses the deploy as a conflict.
     /// </param>
-    /// <exception cref="ApiProblemException">The files of the commit are refused.</exception>
+    /// <exception cref="ChangeRefusedException">The files of the commit are refused.</exception>
     /// <exception cref="ImageMissingException">No person attends, and the commit must wait.</exception>
     public async Task<StackChangeReport> DeployAsync(
         GitSource source,
@@ -58,8 +58,14 @@ internal sealed class CommitDeployer(
         var files = await reader.ReadAsync(source, checkout, ct);
         ThrowIfEnvFileIsNotAccepted(source, files);
         if (checkout.IsRebuild && files is { Stack: not null, Images.ByService.Count: 0 })
-            throw ApiProblemFactory.CreateRefused(
-                $"The cluster builds no image of stack {source.Stack}. Leave out --rebuild."
+            return executor.Refuse(
+                new StackChangeOutcome.Rejected(
+                    $"The cluster builds no image of stack {source.Stack}, so --rebuild has no effect."
+                )
+                {
+                    NextStep = NextSteps.SyncSource(source.Stack),
+                },
+                call
             );
         if (!files.Images.Missing.Any())
             return await ReleaseAsync(source, files, condition, call, prepare, ct);
@@ -116,7 +122,7 @@ internal sealed class CommitDeployer(
         )
             return;
         if (PreviewEnvFiles.FindProblems(parent, files).ToList() is [_, ..] problems)
-            throw ApiProblemFactory.CreateRefused(string.Join(' ', problems));
+            throw new ChangeRefusedException(string.Join(' ', problems));
     }
 
     private async Task<StackChangeReport> ReleaseAsync(
@@ -273,7 +279,7 @@ internal sealed class CommitDeployer(
                 }
             );
         if (EncryptedMountCheck.FindProblem(stack, sources, scanner, folder) is { } encrypted)
-            throw ApiProblemFactory.CreateRefused(encrypted);
+            throw new ChangeRefusedException(encrypted);
         if (sources.Count == 0)
             return (request, notes);
 

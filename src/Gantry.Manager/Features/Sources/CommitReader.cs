@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Gantry.Compose.Projects;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Sources.Builds;
 using Gantry.Manager.Features.Stacks;
@@ -47,7 +48,7 @@ internal sealed class CommitReader(StateStore store, DataKeyCipher cipher, Check
     }
 
     /// <summary>Reads the files, and finds the images that the cluster builds.</summary>
-    /// <exception cref="ApiProblemException">A file cannot be read, or a <c>build</c> section is refused.</exception>
+    /// <exception cref="ChangeRefusedException">A file cannot be read, or a <c>build</c> section is refused.</exception>
     public async Task<CommitFiles> ReadAsync(GitSource source, CommitCheckout checkout, CancellationToken ct)
     {
         var files = await GatherAsync(source, checkout, store.Current.FindStack(source.Stack)?.Preview, ct);
@@ -61,12 +62,12 @@ internal sealed class CommitReader(StateStore store, DataKeyCipher cipher, Check
         }
         catch (Exception ex) when (ex is ArgumentException or IOException)
         {
-            throw ApiProblemFactory.CreateRefused($"Cannot read a build context. {checkout.HideRoot(ex.Message)}");
+            throw new ChangeRefusedException($"Cannot read a build context. {checkout.HideRoot(ex.Message)}");
         }
     }
 
     /// <param name="preview">Null unless the stack of the source is a preview.</param>
-    /// <exception cref="ApiProblemException">A file cannot be read.</exception>
+    /// <exception cref="ChangeRefusedException">A file cannot be read.</exception>
     public async Task<CommitFiles> GatherAsync(
         GitSource source,
         CommitCheckout checkout,
@@ -105,7 +106,7 @@ internal sealed class CommitReader(StateStore store, DataKeyCipher cipher, Check
         catch (Exception ex) when (ex is ProjectException or ArgumentException or IOException)
         {
             var text = string.Join(' ', [ex.Message, .. (ex as ProjectException)?.Details ?? []]);
-            throw ApiProblemFactory.CreateRefused(checkout.HideRoot(text));
+            throw new ChangeRefusedException(checkout.HideRoot(text));
         }
     }
 

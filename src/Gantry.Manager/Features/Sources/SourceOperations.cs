@@ -32,9 +32,9 @@ internal sealed partial class SourceOperations(
 
     public static GitSource Get(Snapshot state, string stack) =>
         state.FindByName<GitSource>(stack)
-        ?? throw ApiProblemFactory.CreateNotFound(
-            $"Stack '{stack}' follows no repository. Begin with: gantry deploy {stack} --git URL"
-        );
+        ?? throw ApiProblemFactory
+            .CreateNotFound($"Stack '{stack}' follows no repository. ")
+            .WithNextStep(NextSteps.FollowRepository(stack));
 
     /// <summary>Deploys the newest commit, and follows the repository from then on. A refused deploy stores nothing.</summary>
     public async ValueTask<StackChangeReport> FollowAsync(
@@ -60,9 +60,11 @@ internal sealed partial class SourceOperations(
         );
         var before = previous?.Settings ?? source.Settings;
         if (GitSettingsChanges.ListDropped(before, source.Settings) is [_, ..] dropped)
-            throw ApiProblemFactory.CreateRefused(
-                $"Stack {stack} follows its repository with {string.Join(" and ", dropped)}, which this deploy would reset. Repeat these options, or change single settings with 'gantry source update {stack}'."
-            );
+            throw ApiProblemFactory
+                .CreateRefused(
+                    $"Stack {stack} follows its repository with {string.Join(" and ", dropped)}, which this deploy would reset.  Repeat these options to keep them."
+                )
+                .WithNextStep(NextSteps.UpdateSource(stack));
         var setup = await previews.PrepareAsync(previous, source, namesPattern: false, call, ct);
         var report = await DeployAsync(
             source,
@@ -91,9 +93,9 @@ internal sealed partial class SourceOperations(
         var (state, previous) = (store.Current, Get(store.Current, stack));
         ThrowIfPreview(state, stack);
         if (update.AllowRemove?.Except(previous.Settings.AllowRules ?? []).ToList() is [var missing, ..])
-            throw ApiProblemFactory.CreateRefused(
-                $"The source of stack {stack} has no rule '{missing}'. Show its rules with 'gantry source inspect {stack}'."
-            );
+            throw ApiProblemFactory
+                .CreateRefused($"The source of stack {stack} has no rule '{missing}'. ")
+                .WithNextStep(NextSteps.InspectSource(stack));
         var settings = GitSettingsChanges.Apply(previous.Settings, update) with
         {
             Previews = PreviewSetup.Apply(previous.Settings.Previews, update),
@@ -195,9 +197,9 @@ internal sealed partial class SourceOperations(
                 var source = Get(tx.State, stack);
                 ThrowIfPreview(tx.State, stack);
                 if (tx.State.GetPreviews(stack).Any())
-                    throw ApiProblemFactory.CreateRefused(
-                        $"Stack {stack} has previews, which cannot stay without its source. Delete them first, with their data: gantry source update {stack} --previews ''"
-                    );
+                    throw ApiProblemFactory
+                        .CreateRefused($"Stack {stack} has previews, which cannot stay without its source. ")
+                        .WithNextStep(NextSteps.DeletePreviews(stack));
                 tx.Remove(source);
                 return Record(tx, source, call, SourceEventType.Removed, "ended");
             },
@@ -208,9 +210,11 @@ internal sealed partial class SourceOperations(
     private static void ThrowIfPreview(Snapshot state, string stack)
     {
         if (state.FindStack(stack)?.Preview is { } preview)
-            throw ApiProblemFactory.CreateRefused(
-                $"Stack {stack} is a preview, and has the settings of its parent. Change them with 'gantry source update {preview.Parent}', or remove the preview with 'gantry stack rm {stack}'."
-            );
+            throw ApiProblemFactory
+                .CreateRefused(
+                    $"Stack {stack} is a preview, and has the settings of its parent. To remove it, run 'gantry stack rm {stack}'."
+                )
+                .WithNextStep(NextSteps.UpdateSource(preview.Parent));
     }
 
     /// <summary>Checks the settings, and returns the source with them.</summary>

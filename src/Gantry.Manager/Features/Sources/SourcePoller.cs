@@ -118,17 +118,13 @@ internal sealed class SourcePoller(
         {
             await RecordRefusalAsync(source, checkout.Commit, ex.Message, ct);
         }
-        catch (ApiProblemException ex) when (ex.Problem.Status < 500)
+        catch (ChangeRefusedException ex)
         {
-            await RecordRefusalAsync(source, checkout.Commit, Describe(ex), ct);
+            await RecordRefusalAsync(source, checkout.Commit, ChangeResponseMapper.Describe(ex.Refusal), ct);
         }
 
         return true;
     }
-
-    /// <summary>Returns the reason that a source stores for a refusal.</summary>
-    public static string Describe(ApiProblemException refusal) =>
-        string.Join('\n', [refusal.Message, .. refusal.Problem.Problems ?? []]);
 
     /// <summary>Stores the source with a commit that polls do not try again.</summary>
     /// <param name="reason">Only its first line is shown to viewers, and in notifications.</param>
@@ -164,7 +160,12 @@ internal sealed class SourcePoller(
             return;
         }
 
-        ChangeResponseMapper.ThrowIfRefused(report);
+        if (report.Outcome.IsRefusal)
+        {
+            await RecordRefusalAsync(source, commit, ChangeResponseMapper.Describe(report.Outcome), ct);
+            return;
+        }
+
         var warnings = Summarize(report.GroupWarnings());
         if (warnings.Count > 0 && report.BuildingCommit is null)
             await UpdateAsync(source with { Commit = commit }, (_, current) => current.SetWarnings(warnings), ct);
@@ -226,10 +227,9 @@ internal sealed class SourcePoller(
     // Abandoned data is a danger only while no person attends, so the command alone confirms it.
     private static string DescribeDangers(string stack, IReadOnlyList<Danger> dangers)
     {
-        var options = dangers
-            .Where(danger => danger.Kind != Danger.AbandonedData)
-            .Select(danger => $" --accept {danger.Name}");
-        return $"Confirm this change with 'gantry source sync {stack}{string.Concat(options)}': {string.Join('\n', dangers.Select(danger => danger.Message))}";
+        var names = dangers.Where(danger => danger.Kind != Danger.AbandonedData).Select(danger => danger.Name);
+        var next = NextSteps.ConfirmCommit(stack, names);
+        return $"{next.Text} '{next.Command}': {string.Join('\n', dangers.Select(danger => danger.Message))}";
     }
 
     private Task RecordWaitAsync(

@@ -62,7 +62,9 @@ internal sealed partial class ChangeVariablesOperation(
             );
 
         var before = cipher.OpenVariables(state, StackPreview.GetEnvironmentName(name));
-        if ((Validate(change, [.. before.Keys]) ?? ValidateSize(VariableChanges.Apply(change, before))) is { } problem)
+        if (FindRefusal(name, change, [.. before.Keys]) is { } refusal)
+            return refusal;
+        if (ValidateSize(VariableChanges.Apply(change, before)) is { } problem)
             return new StackChangeOutcome.Rejected(problem);
 
         context.StoreVariables(cipher, name, VariableChanges.Apply(change, before), forPreviews: true);
@@ -80,19 +82,21 @@ internal sealed partial class ChangeVariablesOperation(
     {
         var state = executor.State;
         var before = cipher.OpenAppliedVariables(state, name);
+        if (StackAdmissionChecks.ValidateName(name) is { } invalid)
+            return executor.Refuse(new StackChangeOutcome.Rejected(invalid), call);
         if (
             (
-                StackAdmissionChecks.ValidateName(name)
-                ?? Validate(change, [.. before.Keys, .. state.GetEnvironment(name).NotApplied ?? []])
+                FindRefusal(name, change, [.. before.Keys, .. state.GetEnvironment(name).NotApplied ?? []])
+                ?? RefuseIfGenerated(state, name)
             ) is
-            { } invalid
+            { } refusal
         )
-            return executor.Refuse(new StackChangeOutcome.Rejected(invalid), call);
+            return executor.Refuse(refusal, call);
 
         var revision = state.FindRunningRevision(name);
         var bundle = revision is null ? null : cipher.OpenBundle(revision);
         var after = VariableChanges.Apply(change, before);
-        if ((ValidateSize(after) ?? FindProblem(state.FindStack(name), bundle, before, after)) is { } problem)
+        if ((ValidateSize(after) ?? FindProblem(bundle, before, after)) is { } problem)
             return executor.Refuse(new StackChangeOutcome.Rejected(problem), call);
         if (revision is null)
             return await executor.RunAsync(context => StoreForFirstDeploy(context, name, change), call, ct);
@@ -148,8 +152,37 @@ internal sealed partial class ChangeVariablesOperation(
         return names.Count <= 5 ? string.Join(", ", names) : $"{names.Count} variables";
     }
 
+    private static StackChangeOutcome.Rejected? FindRefusal(
+        string stack,
+        ChangeVariablesRequest change,
+        HashSet<string> stored
+    )
+    {
+        if (Validate(change) is { } problem)
+            return new(problem);
+        return change.Remove?.FirstOrDefault(name => !stored.Contains(name)) is { } unknown
+            ? new($"Variable {unknown} is not stored.")
+            {
+                NextStep = NextSteps.ListVariables(stack, change.ForPreviews),
+            }
+            : null;
+    }
+
+    private static StackChangeOutcome.Rejected? RefuseIfGenerated(Snapshot state, string stack)
+    {
+        if (
+            state.FindStack(stack)?.Origin.IsGenerated is not true
+            || state.FindRunningRevision(stack) is not { Services: [var service, ..] }
+        )
+            return null;
+        return new($"Stack '{stack}' has no compose file.")
+        {
+            NextStep = NextSteps.SetServiceVariable($"{stack}_{service.Name}"),
+        };
+    }
+
     // A message never quotes an invalid name, which is often a misplaced value.
-    private static string? Validate(ChangeVariablesRequest change, HashSet<string> stored)
+    private static string? Validate(ChangeVariablesRequest change)
     {
         var set = change.Set ?? ReadOnlyDictionary<string, string>.Empty;
         if (set.Count == 0 && change.Remove is null or [])
@@ -160,24 +193,20 @@ internal sealed partial class ChangeVariablesOperation(
             return $"{local} cannot be stored, because it says how a client reads the files. Keep it in .env or in the shell.";
         if (set.FirstOrDefault(variable => variable.Value?.Contains('\0') is not false).Key is { } invalid)
             return $"The value of {invalid} must be a text without a null character.";
-        return change.Remove?.FirstOrDefault(name => !stored.Contains(name)) is { } unknown
-            ? $"Variable {unknown} is not stored. List the stored ones with 'gantry env ls'."
-            : null;
+        return null;
     }
 
     /// <param name="bundle">The files of the running revision; null if the stack is not deployed.</param>
     private static string? FindProblem(
-        Stack? stack,
         Bundle? bundle,
         Dictionary<string, string> before,
         Dictionary<string, string> after
     )
     {
-        if (stack is null || bundle is null)
+        if (bundle is null)
             return null;
         var changed = StoredVariableExtensions.ListDifferences(before, after);
-        if (stack.Origin.IsGenerated)
-            return $"Stack '{stack.Name}' has no compose file. Change its environment with 'gantry service update --env-add'.";
+
         foreach (
             var (derived, references) in bundle.DerivedVariables
                 ?? ReadOnlyDictionary<string, IReadOnlyList<string>>.Empty

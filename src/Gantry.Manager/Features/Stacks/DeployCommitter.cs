@@ -38,9 +38,10 @@ internal sealed class DeployCommitter(
         switch (request.Cause)
         {
             case DeployCause.Redeploy when state.FindStack(name)!.IsStopped:
-                return new StackChangeOutcome.Rejected(
-                    $"Stack '{name}' is stopped. Start it with 'gantry stack start {name}', and then redeploy it."
-                );
+                return new StackChangeOutcome.Rejected($"Stack '{name}' is stopped, so it cannot be redeployed.")
+                {
+                    NextStep = NextSteps.StartStack(name),
+                };
             case DeployCause.VariableChange change:
                 return ChangeVariables(context, deploy, change);
             default:

@@ -29,8 +29,8 @@ internal sealed class EditStackOperation(
             || state.FindRunningRevision(name) is not { } revision
         )
             return executor.Refuse(NotFoundErrors.CreateForStack(name), call);
-        if (FindProblem(state, stack, call.IsDryRun) is { } problem)
-            return executor.Refuse(new StackChangeOutcome.Rejected(problem), call);
+        if (FindRefusal(state, stack, call.IsDryRun) is { } refusal)
+            return executor.Refuse(refusal, call);
 
         var result = ComposeFileEditor.Edit(name, cipher.OpenBundle(revision), edit);
         if (result is not ComposeEditResult.Edited edited)
@@ -50,12 +50,17 @@ internal sealed class EditStackOperation(
         return report with { Diff = edited.Diff };
     }
 
-    private static string? FindProblem(Snapshot state, Stack stack, bool isDryRun)
+    private static StackChangeOutcome.Rejected? FindRefusal(Snapshot state, Stack stack, bool isDryRun)
     {
         if (stack.Origin.IsGenerated)
-            return $"Stack '{stack.Name}' has no compose file. Change it with 'gantry service update' or 'gantry ingress'.";
+            return new($"Stack '{stack.Name}' has no compose file. For its routes, use 'gantry ingress'.")
+            {
+                NextStep = NextSteps.UpdateService(),
+            };
         return !isDryRun && state.FindByName<GitSource>(stack.Name) is { } source
-            ? $"Stack '{stack.Name}' follows {source.Settings.Url}. Commit the change there; a dry run shows its lines."
+            ? new(
+                $"Stack '{stack.Name}' follows {source.Settings.Url}. Commit the change there; a dry run shows its lines."
+            )
             : null;
     }
 }

@@ -48,6 +48,11 @@ internal static class FileCommandStarter
     {
         var (tx, job) = (context.Tx, spec.Services[0]);
         var before = DeclaredStack.Read(tx.State, spec.Name);
+        if (before.IsStopped && tx.State.FindStack(spec.Name) is not { IsRemoved: true })
+            return new StackChangeOutcome.Rejected($"Stack '{spec.Name}' is stopped.")
+            {
+                NextStep = NextSteps.StartStack(spec.Name),
+            };
         if (FindProblem(before, job) is { } problem)
             return new StackChangeOutcome.Rejected(problem);
         if (request.IsStrict && request.Warnings.SelectMany(group => group.Messages).ToList() is [_, ..] warnings)
@@ -90,8 +95,7 @@ internal static class FileCommandStarter
     {
         if (stack.State.FindStack(stack.Name) is { IsRemoved: true })
             return $"Stack '{stack.Name}' is being removed. Try again when it is gone.";
-        if (stack.IsStopped)
-            return $"Stack '{stack.Name}' is stopped. Start it with 'gantry stack start {stack.Name}'.";
+
         if (job.Container.SidecarOf is { } host && stack.Find(host) is null)
             return $"Service '{job.Name}' runs beside '{host}', which is not deployed. Run it without --no-deps.";
 

@@ -27,8 +27,11 @@ internal sealed record ImagePromotion(
             || state.GetServices(from).Any(service => service.IsHalted || IsUpdating(state, service))
         )
             return new StackChangeOutcome.Rejected(
-                $"The release of stack '{from}' is running or was halted, so it has two versions. Check it with 'gantry status {from}'."
-            );
+                $"The release of stack '{from}' is running or was halted, so it has two versions. "
+            )
+            {
+                NextStep = NextSteps.ShowStatus(from),
+            };
 
         var (images, dangers, missing) = (
             new Dictionary<string, ServiceSpec>(),

@@ -110,12 +110,18 @@ internal sealed class RollBackStackOperation(
             return new StackChangeOutcome.Rejected(obstacle);
         if ((request.Revision ?? FindLastGoodRevision(state, stack)) is not { } number)
             return new StackChangeOutcome.Rejected(
-                $"Stack '{name}' has no earlier revision that was deployed successfully. List its revisions with 'gantry stack history {name}'."
-            );
+                $"Stack '{name}' has no earlier revision that was deployed successfully. "
+            )
+            {
+                NextStep = NextSteps.ListRevisions(name),
+            };
         if (state.FindStackRevision(name, number) is not { } earlier)
             return new StackChangeOutcome.NotFound(
-                $"Stack '{name}' has no revision {number}, or it is no longer stored. List the available revisions with 'gantry stack history {name}'."
-            );
+                $"Stack '{name}' has no revision {number}, or it is no longer stored. "
+            )
+            {
+                NextStep = NextSteps.ListRevisions(name),
+            };
         if (number == stack.Revision)
             return ReportNewest(context, stack);
 

@@ -224,9 +224,9 @@ internal sealed class StackRoutes(
 
         StackRevision GetRevision(int number) =>
             state.FindStackRevision(stack.Name, number)
-            ?? throw ApiProblemFactory.CreateNotFound(
-                $"Stack '{stack.Name}' has no revision {number}, or it is no longer stored. List the available revisions with 'gantry stack history {stack.Name}'."
-            );
+            ?? throw ApiProblemFactory
+                .CreateNotFound($"Stack '{stack.Name}' has no revision {number}, or it is no longer stored. ")
+                .WithNextStep(NextSteps.ListRevisions(stack.Name));
     }
 
     private static int? GetRequestedRevision(HttpContext http, string key) =>

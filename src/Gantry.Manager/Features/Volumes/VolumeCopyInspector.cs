@@ -183,13 +183,13 @@ internal sealed class VolumeCopyInspector(StateStore store, NodeClient nodeClien
     }
 
     /// <summary>Asks the ready nodes that have a current copy of a volume what a delivery would do.</summary>
-    /// <exception cref="ApiProblemException">One of them has failed.</exception>
+    /// <exception cref="ChangeRefusedException">One of them has failed.</exception>
     public async Task<FileComparison> CompareFilesAsync(NodeCommand.CompareFiles command, CancellationToken ct)
     {
         var nodes = nodeClient.ReadyNodes.IntersectBy(GetCurrentNodes(store.Current, command.Volume), node => node.Id);
         var (answers, failures) = await nodeClient.CallAsync(nodes, command, ct);
         if (failures is [var (_, failure), ..])
-            throw ApiProblemFactory.CreateRefused(
+            throw new ChangeRefusedException(
                 $"Cannot compare the project's files with volume {command.Volume}. {failure.Message}"
             );
         var all = answers.ConvertAll(answer => answer.Item2);

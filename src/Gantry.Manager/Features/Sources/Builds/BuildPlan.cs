@@ -1,5 +1,6 @@
 using Gantry.Compose.Projects;
 using Gantry.Manager.BlobStorage;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -28,7 +29,7 @@ internal sealed record BuildPlan(IReadOnlyDictionary<string, PlannedImage> BySer
     public IEnumerable<PlannedImage> Missing => Images.Where(image => image.Manifest is null);
 
     /// <param name="folder">The project folder.</param>
-    /// <exception cref="ApiProblemException">A <c>build</c> section is refused.</exception>
+    /// <exception cref="ChangeRefusedException">A <c>build</c> section is refused.</exception>
     public static BuildPlan Create(
         Snapshot state,
         StackSpec stack,
@@ -98,19 +99,19 @@ internal sealed record BuildPlan(IReadOnlyDictionary<string, PlannedImage> BySer
     public string FormatMissing() => string.Join(", ", Missing.Select(image => image.Service.Name));
 
     /// <summary>Chooses the architecture of a builder that suits all missing images, preferably that of most nodes.</summary>
-    /// <exception cref="ApiProblemException">There is no such builder.</exception>
+    /// <exception cref="ChangeRefusedException">There is no such builder.</exception>
     public string ChooseArchitecture(Snapshot state, string stack)
     {
         var builders = BuildQueue.ListBuilders(state).ToList();
         var names = FormatMissing();
         if (builders is [])
-            throw ApiProblemFactory.CreateNoBuilder(DescribeNoBuilder(state, stack, names));
+            throw new ChangeRefusedException(RefuseWithoutBuilder(state, stack, names));
 
         return builders
             .Where(node => Missing.All(image => image.CanBuildOn(node)))
             .Select(BuildQueue.GetArchitecture)
             .MaxBy(architecture => state.Nodes.Count(node => BuildQueue.GetArchitecture(node) == architecture))
-            ?? throw ApiProblemFactory.CreateRefused(
+            ?? throw new ChangeRefusedException(
                 $"No builder has a platform that suits {names}, and the cluster does not emulate one. Label such a node with {ClusterBuild.NodeLabel}=true, or build the images in CI."
             );
     }
@@ -139,18 +140,21 @@ internal sealed record BuildPlan(IReadOnlyDictionary<string, PlannedImage> BySer
             problems.Add(
                 $"The images of stack {stack} cannot be named after it. Choose a name that has a letter or a digit on both sides of each '_' and '-'."
             );
-        if (problems is [var only])
-            throw ApiProblemFactory.CreateRefused(only);
         if (problems.Count > 0)
-            throw ApiProblemFactory.CreateRefused(problems);
+            throw new ChangeRefusedException(StackChangeOutcome.Rejected.FromProblems(problems));
     }
 
-    private static string DescribeNoBuilder(Snapshot state, string stack, string services)
+    private static StackChangeOutcome.NoBuilder RefuseWithoutBuilder(Snapshot state, string stack, string services)
     {
         var node = state.Nodes.ToList() is [var only] ? only.Name : "NODE";
-        var retry = state.FindByName<GitSource>(stack) is null ? "" : $", and then run 'gantry source sync {stack}'";
-        return $"The image of {services} must be built, and no node may build. An operator can allow it with 'gantry node update {node} --label-add {ClusterBuild.NodeLabel}=true'{retry}. {ClusterBuild.Consent} "
-            + "Or build and push the image in CI, and name it under 'image' with the tag ${GANTRY_COMMIT}.";
+        var retry = state.FindByName<GitSource>(stack) is null
+            ? ""
+            : $", and then run '{NextSteps.SyncSource(stack).Command}'";
+        var reason =
+            $"The image of {services} must be built, and no node may build. "
+            + "Build and push it in CI, and name it under 'image' with the tag ${GANTRY_COMMIT}. "
+            + $"Or let a node build{retry}. {ClusterBuild.Consent}";
+        return new(reason) { NextStep = NextSteps.AllowBuilds(node) };
     }
 }
 

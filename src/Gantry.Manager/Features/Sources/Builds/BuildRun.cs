@@ -36,10 +36,11 @@ internal sealed class BuildRun(
         {
             throw new NodeOperationException(ex.Message, ex) { IsTransient = true };
         }
-        catch (Exception ex)
-            when (ex is BuildFailedException or GitException or ApiProblemException { Problem.Status: < 500 })
+        catch (Exception ex) when (ex is BuildFailedException or GitException or ChangeRefusedException)
         {
-            var reason = ex is ApiProblemException refusal ? SourcePoller.Describe(refusal) : ex.Message;
+            var reason = ex is ChangeRefusedException refused
+                ? ChangeResponseMapper.Describe(refused.Refusal)
+                : ex.Message;
             await FinishAsync(hasSucceeded: false, ct);
             await UpdateAsync(
                 (change, source) => SourcePoller.Refuse(change.Tx, source, source.Commit!, reason, change.Now),

@@ -24,7 +24,7 @@ internal sealed class BuildSecretReader(
     /// <param name="built">The services that are built.</param>
     /// <param name="bundle">With all variables, also the stored ones.</param>
     /// <returns>The values by the names of their secrets.</returns>
-    /// <exception cref="ApiProblemException">A value is missing, or the caller may not use it.</exception>
+    /// <exception cref="ChangeRefusedException">A value is missing, or the caller may not use it.</exception>
     public async Task<Dictionary<string, byte[]>> ReadAsync(
         StackSpec stack,
         IEnumerable<ServiceSpec> built,
@@ -45,13 +45,14 @@ internal sealed class BuildSecretReader(
             Secrets = [.. stack.Secrets.Select(secret => secret with { GeneratedLength = null })],
         };
         var state = store.Current;
-        ApiProblemFactory.ThrowIfForbidden(caller.CheckCrossStackAccess(CrossStackReferenceFinder.Find(state, user)));
+        if (caller.CheckCrossStackAccess(CrossStackReferenceFinder.Find(state, user)) is { } forbidden)
+            throw new ChangeRefusedException(forbidden);
 
         List<string> problems = [];
         var values = await files.ReadAsync(user, bundle, problems, ct);
         problems.AddRange(SecretVersionSelector.Validate(state, user, values));
         if (problems.Count > 0)
-            throw ApiProblemFactory.CreateRefused(string.Join(' ', problems));
+            throw new ChangeRefusedException(string.Join(' ', problems));
 
         return names.ToDictionary(
             name => name,

@@ -10,7 +10,7 @@ namespace Gantry.Manager.Features.Sources.Builds;
 internal static class BuildStarter
 {
     /// <param name="source">Is stored with the commit and its build.</param>
-    /// <exception cref="Transport.ApiProblemException">No node can build it.</exception>
+    /// <exception cref="ChangeRefusedException">No node can build it.</exception>
     public static StackChangeOutcome Start(
         ChangeContext context,
         GitSource source,
@@ -23,8 +23,11 @@ internal static class BuildStarter
             return new StackChangeOutcome.Rejected($"Stack {name} is being removed. Try again when it is gone.");
         if (tx.State.FindStack(name) is { IsStopped: true })
             return new StackChangeOutcome.Rejected(
-                $"Stack {name} is stopped, so it cannot run the build of commit {commit}. Start it with: gantry stack start {name}"
-            );
+                $"Stack {name} is stopped, so it cannot run the build of commit {commit}. "
+            )
+            {
+                NextStep = NextSteps.StartStack(name),
+            };
 
         var architecture = files.Images.ChooseArchitecture(tx.State, name);
 

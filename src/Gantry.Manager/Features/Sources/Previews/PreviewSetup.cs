@@ -211,9 +211,9 @@ internal sealed class PreviewSetup(StateStore store, DataKeyCipher cipher, Commi
                     .Select(DescribeRefusal),
             ];
         }
-        catch (ApiProblemException ex)
+        catch (ChangeRefusedException ex)
         {
-            return [DescribeRefusal(ex.Message)];
+            return [DescribeRefusal(ChangeResponseMapper.Describe(ex.Refusal))];
         }
 
         static string DescribeRefusal(string reason) => $"With the present files, a preview would be refused: {reason}";
