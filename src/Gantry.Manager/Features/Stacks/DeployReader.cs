@@ -36,10 +36,14 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
             };
         request = request with { Bundle = WithStoredVariables(state, name, request.Bundle, cause) };
 
-        var outcome = Parse(state, name, request);
+        var outcome = UploadedComposeReader.Read(name, request.Bundle);
         if (outcome is ComposeReadOutcome.Invalid invalid)
             return new StackChangeOutcome.InvalidCompose(invalid.Problems);
         var compose = (ComposeReadOutcome.ParsedCompose)outcome;
+        compose = compose with
+        {
+            Stack = Normalize(state, name, FileCommandStarter.Narrow(compose.Stack, request), request.Bundle),
+        };
         if (FindPreviewProblems(state, compose.Stack, compose) is [_, ..] problems)
             return StackChangeOutcome.Rejected.FromProblems(problems);
 
@@ -54,6 +58,9 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
         {
             Cause = cause,
             HasNewFiles = HasNewFiles(request, cause, last),
+            BaseCompose = deployed is null
+                ? null
+                : UploadedComposeReader.Read(name, last!) as ComposeReadOutcome.ParsedCompose,
         };
         return Complete(state, CompareWithLastFiles(state, parsed, last), last);
     }
@@ -68,14 +75,8 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
         return input.Request.KeepsFiles ? state.FindNewestRevision(name) : null;
     }
 
-    private ComposeReadOutcome Parse(Snapshot state, string name, DeployRequest request)
-    {
-        var outcome = UploadedComposeReader.Read(name, request.Bundle);
-        if (outcome is not ComposeReadOutcome.ParsedCompose compose)
-            return outcome;
-        var stack = addresses.Normalize(FileCommandStarter.Narrow(compose.Stack, request)) with { Name = name };
-        return compose with { Stack = ConfineIfPreview(state, stack, request.Bundle) };
-    }
+    private StackSpec Normalize(Snapshot state, string name, StackSpec stack, Bundle bundle) =>
+        ConfineIfPreview(state, addresses.Normalize(stack) with { Name = name }, bundle);
 
     private static bool HasNewFiles(DeployRequest request, DeployCause cause, Bundle? last) =>
         last is not null
@@ -90,8 +91,8 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
         if (result.IsRefused || parsed.Cause is not DeployCause.Amendment cause || parsed.Request.Origin.IsGenerated)
             return result;
         var after = result.Value.Compose.Stack;
-        var before = Parse(state, after.Name, new DeployRequest(last!)) is ComposeReadOutcome.ParsedCompose read
-            ? new EndpointDefaults(state, read.Stack).Apply()
+        var before = parsed.BaseCompose is { } read
+            ? new EndpointDefaults(state, Normalize(state, after.Name, read.Stack, last!)).Apply()
             : after with
             {
                 Services = [],

@@ -209,9 +209,16 @@ internal sealed class DeployResolver(
     {
         if (deploy.Base is not { } deployed)
             return values;
-        var bundle = cipher.OpenBundle(deployed);
-        var retained = UploadedComposeReader.Read(deployed.Stack, bundle) is ComposeReadOutcome.ParsedCompose read
-            ? await secrets.ReadAsync(read.Stack, bundle with { Variables = read.Variables }, [], ct)
+        var retained = deploy.BaseCompose is { } read
+            ? await secrets.ReadAsync(
+                read.Stack,
+                cipher.OpenBundle(deployed) with
+                {
+                    Variables = read.Variables,
+                },
+                [],
+                ct
+            )
             : [];
         return
         [

@@ -17,6 +17,9 @@ internal sealed record ParsedDeploy(
     int VariablesVersion
 )
 {
+    /// <summary>The parsed files of <see cref="Base"/>, as they are; null if there are none, or they are no longer valid.</summary>
+    public ComposeReadOutcome.ParsedCompose? BaseCompose { get; init; }
+
     /// <summary>The dangers that follow from the request alone.</summary>
     public IReadOnlyList<SuspectedDanger> Dangers { get; init; } = [];
 
