@@ -15,6 +15,7 @@ internal sealed class GitServer : IAsyncDisposable
     private readonly WorkFolder _folder = new("git-server");
     private readonly WebApplication _app;
     private int _requests;
+    private int _downloads;
 
     private GitServer()
     {
@@ -43,6 +44,9 @@ internal sealed class GitServer : IAsyncDisposable
     public CommitStatusApi? Api { get; set; }
 
     public int Requests => _requests;
+
+    /// <summary>Counts the responses that had the objects of a commit.</summary>
+    public int Downloads => _downloads;
 
     public string Authority => new Uri(_app.Urls.Single()).Authority;
 
@@ -174,6 +178,8 @@ internal sealed class GitServer : IAsyncDisposable
         foreach (var header in parts[0].Split("\r\n").Select(line => line.Split(": ", 2)))
             http.Response.Headers[header[0]] = header[1];
         http.Response.StatusCode = http.Response.Headers.ContainsKey("Status") ? 404 : 200;
+        if (parts[^1].Contains("PACK", StringComparison.Ordinal))
+            Interlocked.Increment(ref _downloads);
         await http.Response.Body.WriteAsync(Encoding.Latin1.GetBytes(parts[^1]), http.RequestAborted);
     }
 }

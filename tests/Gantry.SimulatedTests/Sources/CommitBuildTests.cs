@@ -118,6 +118,18 @@ public sealed class CommitBuildTests
     }
 
     [Fact]
+    public async Task A_commit_that_needs_a_build_is_downloaded_once()
+    {
+        await using var shop = await BuiltShop.StartAsync();
+        await shop.Cluster.RunAsync(shop.Follow);
+
+        await shop.WaitForAsync(await shop.PushAsync("v2"), "current");
+
+        Assert.Equal(["v2"], shop.ListVersions());
+        Assert.Equal(2, shop.Git.Downloads);
+    }
+
+    [Fact]
     public async Task A_variable_that_is_set_during_the_first_build_is_in_the_image_of_the_first_release()
     {
         await using var shop = await BuiltShop.StartAsync();

@@ -78,6 +78,9 @@ internal sealed class CommitDeployer(
             return executor.Refuse(new StackChangeOutcome.Dangerous { Dangers = dangers }, call);
         await buildSecrets.ReadAsync(files.Stack!, files.ListBuilds(), files.ResolveVariables(), call.Caller, ct);
 
+        // Before the transaction, because the build may start as soon as that is committed.
+        if (!call.IsDryRun)
+            reader.Queued.Add(source.Stack, files.ToCheckout());
         var queued = await executor.RunAsync(Queue, call, ct);
         if (queued.Outcome.IsRefusal)
             return queued;

@@ -2,14 +2,17 @@ using Gantry.Compose;
 using Gantry.Compose.Projects;
 using Gantry.Manager.Features.Sources.Builds;
 using Gantry.Model.Services;
+using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Sources;
 
 /// <summary>The compose files of a commit, as one stack reads them.</summary>
+/// <param name="Settings">Those that have chosen the files.</param>
 /// <param name="StoredVariables">Those that the cluster keeps for that stack.</param>
 internal sealed record CommitFiles(
     CommitCheckout Checkout,
+    GitSettings Settings,
     GatheredComposeBundle Gathered,
     IReadOnlyDictionary<string, string> StoredVariables
 )
@@ -20,6 +23,9 @@ internal sealed record CommitFiles(
     public StackSpec? Stack => (Gathered.Reading as ComposeReadResult.ValidStack)?.Stack;
 
     public string Folder => Gathered.Bundle.ProjectDirectory!;
+
+    /// <summary>Returns the checkout for the next step of the same deploy, which then need not parse and hash it again.</summary>
+    public CommitCheckout ToCheckout() => Checkout with { IsRebuild = false, LastRead = this };
 
     public string GetRelativeFolder() => Path.GetRelativePath(Checkout.Root, Folder);
 

@@ -13,8 +13,16 @@ using Gantry.Model.Stacks;
 namespace Gantry.Manager.Features.Sources;
 
 /// <summary>Downloads the commits of a source, and reads their compose files.</summary>
-internal sealed class CommitReader(StateStore store, DataKeyCipher cipher, CheckoutFolders checkouts, TimeProvider time)
+internal sealed class CommitReader(
+    StateStore store,
+    DataKeyCipher cipher,
+    CheckoutFolders checkouts,
+    QueuedCheckouts queued,
+    TimeProvider time
+)
 {
+    public QueuedCheckouts Queued => queued;
+
     public GitCredentials OpenCredentials(GitSource source) =>
         JsonSerializer.Deserialize(cipher.Open(source.SealedCredentials), ApiJsonContext.Default.GitCredentials)!;
 
@@ -44,26 +52,23 @@ internal sealed class CommitReader(StateStore store, DataKeyCipher cipher, Check
                     IsPermanent = true,
                 };
         });
-        return new(await checkout.WriteAsync(url, reference, ct), checkout.Root);
+        return new(await checkout.WriteAsync(url, reference, ct), checkout.Root, git);
     }
 
     /// <summary>Reads the files, and finds the images that the cluster builds.</summary>
     /// <exception cref="ChangeRefusedException">A file cannot be read, or a <c>build</c> section is refused.</exception>
     public async Task<CommitFiles> ReadAsync(GitSource source, CommitCheckout checkout, CancellationToken ct)
     {
-        var files = await GatherAsync(source, checkout, store.Current.FindStack(source.Stack)?.Preview, ct);
-        if (files.Stack is not { } stack)
-            return files;
-
-        try
-        {
-            var images = BuildPlan.Create(store.Current, stack, files.Folder, checkout, ct);
-            return files with { Images = checkout.IsRebuild ? images.ToRebuild() : images };
-        }
-        catch (Exception ex) when (ex is ArgumentException or IOException)
-        {
-            throw new ChangeRefusedException($"Cannot read a build context. {checkout.HideRoot(ex.Message)}");
-        }
+        var (state, preview) = (store.Current, store.Current.FindStack(source.Stack)?.Preview);
+        var files =
+            checkout.LastRead is { } last && IsCurrent(last, source, preview)
+                ? last with
+                {
+                    Checkout = checkout,
+                    Images = last.Images.Refresh(state, source.Stack),
+                }
+                : PlanImages(await GatherAsync(source, checkout, preview, ct), ct);
+        return checkout.IsRebuild ? files with { Images = files.Images.ToRebuild() } : files;
     }
 
     /// <param name="preview">Null unless the stack of the source is a preview.</param>
@@ -75,12 +80,8 @@ internal sealed class CommitReader(StateStore store, DataKeyCipher cipher, Check
         CancellationToken ct
     )
     {
-        var (state, settings) = (store.Current, source.Settings);
-        var variables = cipher.AddPreviewVariables(
-            state,
-            preview,
-            cipher.OpenAppliedVariables(state, source.Stack, tried: source.FindOpenAttempt()?.Names)
-        );
+        var settings = source.Settings;
+        var variables = OpenVariables(source, preview);
         var options = new ComposeFileOptions(
             settings.Files ?? [],
             settings.EnvFiles ?? [],
@@ -101,7 +102,12 @@ internal sealed class CommitReader(StateStore store, DataKeyCipher cipher, Check
                 Variable = name =>
                     name == CommitInputHasher.CommitVariable ? checkout.Commit.Id : confined.Variable(name),
             };
-            return new(checkout, await new ComposeBundleGatherer(environment).GatherWholeAsync(options, ct), variables);
+            return new(
+                checkout,
+                settings,
+                await new ComposeBundleGatherer(environment).GatherWholeAsync(options, ct),
+                variables
+            );
         }
         catch (Exception ex) when (ex is ProjectException or ArgumentException or IOException)
         {
@@ -115,6 +121,32 @@ internal sealed class CommitReader(StateStore store, DataKeyCipher cipher, Check
         source.Revision is not null && store.Current.FindNewestRevision(source.Stack) is { } newest
             ? HiddenVariableFinder.Find(cipher.OpenBundle(newest), files, source.HiddenVariables ?? [])
             : [];
+
+    private bool IsCurrent(CommitFiles files, GitSource source, StackPreview? preview) =>
+        !GitSettingsChanges.HasNewSelection(files.Settings, source.Settings)
+        && StoredVariableExtensions.ListDifferences(files.StoredVariables, OpenVariables(source, preview)) is [];
+
+    private Dictionary<string, string> OpenVariables(GitSource source, StackPreview? preview)
+    {
+        var state = store.Current;
+        var own = cipher.OpenAppliedVariables(state, source.Stack, tried: source.FindOpenAttempt()?.Names);
+        return cipher.AddPreviewVariables(state, preview, own);
+    }
+
+    private CommitFiles PlanImages(CommitFiles files, CancellationToken ct)
+    {
+        if (files.Stack is not { } stack)
+            return files;
+
+        try
+        {
+            return files with { Images = BuildPlan.Create(store.Current, stack, files.Folder, files.Checkout, ct) };
+        }
+        catch (Exception ex) when (ex is ArgumentException or IOException)
+        {
+            throw new ChangeRefusedException($"Cannot read a build context. {files.Checkout.HideRoot(ex.Message)}");
+        }
+    }
 
     private static GitUrl ParseUrl(GitSource source) => GitUrl.TryParse(source.Settings.Url)!;
 }

@@ -39,6 +39,8 @@ internal sealed class GitClient(
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan ScanTimeout = TimeSpan.FromSeconds(20);
 
+    private int _owners = 1;
+
     /// <summary>The home folder of git, and the place for its repositories.</summary>
     public WorkFolder Folder => folder;
 
@@ -161,7 +163,14 @@ internal sealed class GitClient(
             )
             .Sum(file => file.Length);
 
-    public void Dispose() => Folder.Dispose();
+    /// <summary>Keeps its folder until one more call of <see cref="Dispose"/>.</summary>
+    public void AddOwner() => Interlocked.Increment(ref _owners);
+
+    public void Dispose()
+    {
+        if (Interlocked.Decrement(ref _owners) == 0)
+            Folder.Dispose();
+    }
 
     private static string FindProgram(string name, string package) =>
         ProgramLocator.Find(name)

@@ -12,6 +12,7 @@ internal static class SourcesFeature
 {
     public static IServiceCollection AddSources(this IServiceCollection services) =>
         services
+            .AddSingleton<QueuedCheckouts>()
             .AddSingleton<CommitReader>()
             .AddSingleton<CommitDeployer>()
             .AddSingleton<BuildSecretReader>()

@@ -71,6 +71,18 @@ internal sealed record BuildPlan(IReadOnlyDictionary<string, PlannedImage> BySer
         return new BuildPlan(images);
     }
 
+    /// <summary>Returns the plan with the images that the registry has now.</summary>
+    public BuildPlan Refresh(Snapshot state, string stack)
+    {
+        var manifests = state.GetManifests(ClusterBuild.GetRepository(stack)).ToList();
+        return new(
+            ByService.ToDictionary(
+                pair => pair.Key,
+                pair => PlannedImage.Find(pair.Value.Service, pair.Value.Hash, manifests)
+            )
+        );
+    }
+
     /// <summary>Returns the plan that builds every image again.</summary>
     public BuildPlan ToRebuild() =>
         new(ByService.ToDictionary(pair => pair.Key, pair => pair.Value with { Manifest = null }));

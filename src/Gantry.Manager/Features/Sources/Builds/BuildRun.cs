@@ -71,8 +71,11 @@ internal sealed class BuildRun(
         if (await StartJobAsync(ct) is not { } job)
             return false;
 
-        using var git = reader.Connect(source);
-        if (await RunUntilInterruptedAsync(token => BuildAsync(git, source, job, token), ct) is not { } checkout)
+        var queued = reader.Queued.Take(source.Stack, source.Build!.Commit);
+        using var git = queued?.Client ?? reader.Connect(source);
+        if (
+            await RunUntilInterruptedAsync(token => BuildAsync(git, queued, source, job, token), ct) is not { } checkout
+        )
             return false;
 
         await DeployAsync(checkout, ct);
@@ -152,11 +155,17 @@ internal sealed class BuildRun(
         return tx.State.Find(run.ServiceId);
     }
 
-    // The commit is downloaded while the container starts.
-    private async Task<CommitCheckout> BuildAsync(GitClient git, GitSource source, Service job, CancellationToken ct)
+    // Without a queued checkout, the commit is downloaded while the container starts.
+    private async Task<CommitCheckout> BuildAsync(
+        GitClient git,
+        CommitCheckout? queued,
+        GitSource source,
+        Service job,
+        CancellationToken ct
+    )
     {
         var build = source.Build!;
-        var checkout = await reader.CheckOutAsync(git, source, build.Commit, ct);
+        var checkout = queued ?? await reader.CheckOutAsync(git, source, build.Commit, ct);
         var files = await reader.ReadAsync(source, checkout with { IsRebuild = build.IsRebuild }, ct);
 
         // Stored variables may have changed the arguments since the build was queued.
@@ -166,7 +175,7 @@ internal sealed class BuildRun(
         _builder = new BuilderSession(nodeClient, await WaitForBuilderAsync(job, ct), job.Container.Limits.MemoryBytes);
         await attempt.LogAsync($"See its log with: gantry logs {job.FullName}", ct);
         await images.BuildAsync(_builder, files, build, SourceAccess.ResolveCaller(attempt.State, source), ct);
-        return checkout;
+        return files.ToCheckout();
     }
 
     private async Task<ServiceTask> WaitForBuilderAsync(Service job, CancellationToken ct)
