@@ -161,16 +161,14 @@ public class GantryClient(HttpClient http, TimeProvider time)
             response.Content.Headers.ContentType?.MediaType == "application/problem+json"
                 ? await response.Content.ReadFromJsonAsync(ApiJsonContext.Default.ApiProblem, ct)
                 : null;
-        return new ApiException(
-            response.StatusCode,
-            problem?.Detail ?? $"The server returned status {(int)response.StatusCode}.",
-            problem?.Problems ?? []
-        )
+        if (problem is null)
+            return new ApiException(response.StatusCode, $"The server returned status {(int)response.StatusCode}.", []);
+        return new ApiException(response.StatusCode, problem.Detail, problem.Problems ?? [])
         {
-            Code = problem?.Code,
-            Dangers = problem?.Dangers ?? [],
-            FileConflicts = problem?.FileConflicts ?? [],
-            NextStep = problem?.NextStep,
+            Code = problem.Code,
+            Dangers = problem.Dangers ?? [],
+            FileConflicts = problem.FileConflicts ?? [],
+            NextStep = problem.NextStep,
         };
     }
 }

@@ -1,6 +1,5 @@
 using Gantry.Cli.Output;
 using Gantry.SimulatedTests.Simulation;
-using Gantry.Testing;
 using Gantry.Testing.Cli;
 using Gantry.Testing.Engine;
 

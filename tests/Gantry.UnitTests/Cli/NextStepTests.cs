@@ -30,7 +30,7 @@ public sealed class NextStepTests
         var words = command.Split(' ').Select(word => word.Trim('\'')).ToArray();
 
         // Help would hide the errors of the other words.
-        var parsed = root.Parse(words[1..].Where(word => word != "--help").ToArray());
+        var parsed = root.Parse([.. words[1..].Where(word => word != "--help")]);
 
         Assert.Equal("gantry", words[0]);
         Assert.Empty(parsed.CommandResult.Command.Subcommands);

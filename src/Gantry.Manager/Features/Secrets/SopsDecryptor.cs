@@ -6,7 +6,6 @@ using Gantry.Host.Processes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
-using Gantry.Manager.Transport;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
 

@@ -6,7 +6,6 @@ using Gantry.Manager.Features.Sources.Builds;
 using Gantry.Manager.Features.Sources.Previews;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.State;
-using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;

@@ -5,7 +5,6 @@ using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Sources.Builds;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.State;
-using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;

@@ -5,7 +5,6 @@ using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
-using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;

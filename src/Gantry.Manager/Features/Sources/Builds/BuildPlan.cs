@@ -3,7 +3,6 @@ using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Manager.State;
-using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
 using Gantry.Model.Images;
 using Gantry.Model.Nodes;

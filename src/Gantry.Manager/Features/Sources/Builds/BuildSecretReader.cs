@@ -4,7 +4,6 @@ using Gantry.Manager.Features.RegistryLogins;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
-using Gantry.Manager.Transport;
 using Gantry.Model.Registries;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
