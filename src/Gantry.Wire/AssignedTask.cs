@@ -93,6 +93,9 @@ public sealed record AssignedTask(
     /// </summary>
     public bool NeedsExclusiveStorage { get; init; }
 
+    /// <summary>In spite of that, it may start beside the running task of its slot, unless their storage has a store.</summary>
+    public bool MayOverlap { get; init; }
+
     /// <summary>The main port of its service, for <see cref="ObservedTaskStatus.IsPortClosed"/>; null without one.</summary>
     public int? RoutePort { get; init; }
 

@@ -22,6 +22,9 @@ internal sealed record CliEnvironment(
     /// <summary>The program that reads and pulls the images of this machine.</summary>
     public string DockerProgram { get; init; } = "docker";
 
+    /// <inheritdoc cref="Terminal.HasTypedLine"/>
+    public Func<bool> HasTypedLine { get; init; } = () => false;
+
     public TextWriter Out { get; } = new StreamWriter(OutBytes, bufferSize: 4096) { AutoFlush = false };
 
     public TextWriter Error { get; } = new StreamWriter(ErrorBytes, bufferSize: 256) { AutoFlush = true };
@@ -40,7 +43,10 @@ internal sealed record CliEnvironment(
             Terminal.Is(Terminal.StandardOutput),
             () => Terminal.GetSize(Terminal.StandardOutput)?.Columns ?? 80,
             TimeProvider.System
-        );
+        )
+        {
+            HasTypedLine = Terminal.HasTypedLine,
+        };
 
     // Windows calls the home folder USERPROFILE. Like Docker, ignore the HOME that only some of its shells set.
     private static string? GetProcessVariable(string name) =>

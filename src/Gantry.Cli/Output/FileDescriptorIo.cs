@@ -49,13 +49,16 @@ internal static partial class FileDescriptorIo
         }
     }
 
+    /// <summary>Whether a read would return at once.</summary>
+    public static bool HasInput(int descriptor) => WaitUntilReady(descriptor, Readable, milliseconds: 0);
+
     /// <param name="events"><see cref="Readable"/> or <see cref="Writable"/>.</param>
-    private static unsafe void WaitUntilReady(int descriptor, short events)
+    private static unsafe bool WaitUntilReady(int descriptor, short events, int milliseconds = Timeout.Infinite)
     {
         // A struct pollfd is the descriptor, then a word with the requested events in its lower half and the returned
         // ones in its upper half.
         var request = stackalloc int[] { descriptor, events };
-        _ = PollAll(request, 1, Timeout.Infinite);
+        return PollAll(request, 1, milliseconds) > 0;
     }
 
     // Another process may have made a shared descriptor non-blocking.

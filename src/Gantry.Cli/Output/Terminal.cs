@@ -14,6 +14,10 @@ internal static class Terminal
     public static bool Is(int descriptor) =>
         OperatingSystem.IsWindows() ? WindowsConsole.Is(descriptor) : UnixTerminal.Is(descriptor);
 
+    /// <summary>Whether the user has typed a line. It stays unread: reading would stop a process in the background.</summary>
+    public static bool HasTypedLine() =>
+        OperatingSystem.IsWindows() ? Console.KeyAvailable : FileDescriptorIo.HasInput(StandardInput);
+
     /// <summary>Opens a standard stream. Text from and to a terminal is UTF-8; other bytes are unchanged.</summary>
     public static Stream Open(int descriptor) =>
         OperatingSystem.IsWindows() ? WindowsConsole.Open(descriptor) : new FileDescriptorStream(descriptor);

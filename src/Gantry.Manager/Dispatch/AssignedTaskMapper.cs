@@ -51,6 +51,7 @@ internal static class AssignedTaskMapper
             IsOnlyReplica = IsOnlyReplica(service),
             KeepsAnonymousVolumes = task.Run is null,
             NeedsExclusiveStorage = service is not null && StorageSharing.NeedsHandover(service),
+            MayOverlap = service is not null && StorageSharing.OverlapsOnVolume(service),
             DrainFor = GetDrainTimeout(state, task, service),
         };
     }

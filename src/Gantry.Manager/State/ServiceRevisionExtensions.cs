@@ -46,6 +46,9 @@ internal static class ServiceRevisionExtensions
                 PinningPaths = pinning,
                 PinsReplicas = pinning is not null && stored?.WouldPinReplicas() is not false,
                 RouteChange = FindRouteChange(stored, service, now),
+                MayOverlapOnVolume =
+                    service.AsksForOverlapOnVolume()
+                    && (service.MayOverlapOnVolume || stored?.AsksForOverlapOnVolume() is not true),
             };
             tx.Put(service);
             return service;

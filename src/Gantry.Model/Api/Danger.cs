@@ -21,6 +21,9 @@ public sealed record Danger(string Kind, string Subject, string Name, string Mes
     public const string SqliteFile = "sqlite-file";
     public const string NewSecret = "new-secret";
 
+    // It refuses nothing: without it, a service keeps its order.
+    public const string StartFirst = "start-first";
+
     // Only the command line sees the folder of a project, so it finds these.
     public const string RenamedFolder = "renamed-folder";
     public const string OverrideFile = "override-file";

@@ -56,6 +56,13 @@ public sealed record Deployment(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? FailedService { get; init; }
 
+    /// <summary>
+    /// Since when all new versions serve, if they are watched afterwards: a failure may still roll them back while the
+    /// deployment runs. Null before that, after a setback, and if nothing had to be watched.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? LiveAt { get; init; }
+
     public DateTimeOffset? FinishedAt { get; init; }
 
     /// <summary>
@@ -109,6 +116,9 @@ public sealed record Deployment(
     /// them.
     /// </summary>
     public int? Replicas { get; init; }
+
+    /// <summary>Whether all that is left of it is the watch after <see cref="LiveAt"/>.</summary>
+    public bool IsWatched() => State == DeploymentState.Running && LiveAt is not null;
 
     /// <summary>Returns the message, after the short hash of its commit; null if there is neither.</summary>
     public string? FormatMessage() => Commit is null ? Message : $"{Sources.GitCommit.Shorten(Commit)} {Message}";

@@ -7,9 +7,6 @@ public sealed record RequestCheck(DateTimeOffset RolloutStartedAt)
     /// <summary>Whether the new tasks have had enough requests for a verdict.</summary>
     public bool IsJudged { get; init; }
 
-    /// <summary>The service has traffic, and none is counted for its new tasks yet. The deployment waits a moment for that.</summary>
-    public bool AwaitsRequests { get; init; }
-
     /// <summary>Until when the update waits for a verdict, and keeps its old tasks. Null if nothing is suspected.</summary>
     public DateTimeOffset? HoldsUntil { get; init; }
 

@@ -34,6 +34,17 @@ public sealed record Service(
     /// <summary>Being removed: its tasks are stopped and removed, then the record is deleted.</summary>
     public bool IsRemoved { get; init; }
 
+    /// <summary>What a release removes of it, the service or some routes, serves until the rest of the release does.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AwaitsSuccessors { get; init; }
+
+    /// <summary>
+    /// Its <c>order: start-first</c> applies although its only task has a volume. False if it had that order before
+    /// decision 0101, when the order was overruled, until a user accepts the change.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool MayOverlapOnVolume { get; init; }
+
     /// <summary>
     /// The revision whose update was stopped because a slot failed; the tasks of the previous revision keep running.
     /// </summary>
@@ -261,6 +272,23 @@ public sealed record Service(
     /// <summary>Returns its routes, and those that may still serve during a <see cref="RouteChange"/>.</summary>
     public IReadOnlyList<IngressRoute> GetRoutesInUse() =>
         RouteChange is { } change ? [.. FileSpec.Ingress, .. change.Previous] : FileSpec.Ingress;
+
+    /// <summary>Whether it is removed, and gets no more traffic.</summary>
+    public bool IsWithdrawn() => IsRemoved && !AwaitsSuccessors;
+
+    /// <summary>Whether its <see cref="RouteChange"/> has taken a host or a path from it.</summary>
+    public bool HasDroppedRoutes() =>
+        RouteChange is { } change
+        && change
+            .Previous.SelectMany(route => route.Claims)
+            .Except(FileSpec.Ingress.SelectMany(route => route.Claims))
+            .Any();
+
+    /// <summary>Whether the file asks for <c>start-first</c>, in updates or in rollbacks, for a single task with a writable volume.</summary>
+    public bool AsksForOverlapOnVolume() =>
+        (FileSpec.Update?.Order == UpdateOrder.StartFirst || FileSpec.Rollback?.Order == UpdateOrder.StartFirst)
+        && FileSpec is { Mode: ServiceMode.Replicated, Replicas: <= 1 }
+        && FileSpec.Container.Mounts.Any(mount => mount is { Type: MountType.Volume, ReadOnly: false });
 
     private bool HasNoVolumes(ContainerSpec container) => container.Mounts.Count == 0 && ImageVolumePaths.Count == 0;
 

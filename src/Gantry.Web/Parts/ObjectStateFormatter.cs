@@ -22,6 +22,9 @@ public static class ObjectStateFormatter
     public static string FormatState(DeploymentState state) =>
         state == DeploymentState.Running ? "deploying" : $"{state}".ToLowerInvariant();
 
+    public static string FormatState(Deployment deployment) =>
+        deployment.IsWatched() ? "watching" : FormatState(deployment.State);
+
     /// <returns>Why the task is in its state; empty if the state needs no explanation.</returns>
     public static string FormatReason(TaskItem task) =>
         task.Observed.Reason is var reason

@@ -35,9 +35,10 @@ internal sealed class ContainerAddressAllocator(IEngine engine)
     {
         // A container with a MAC address cannot be given its address again at a restart.
         var mustChoose = (reserved, task.Container.MacAddress, attachment.MacAddress) is not ([], null, null);
+        var keepsSlotAddress = task is { NeedsExclusiveStorage: true, MayOverlap: false };
         if (
             network.Spec.External
-            || (network, task.NeedsExclusiveStorage, mustChoose)
+            || (network, keepsSlotAddress, mustChoose)
                 is ({ FixedAddresses: [], Blocks: [], Ipv6Subnet: null }, false, false)
         )
             return attachment;
@@ -56,7 +57,7 @@ internal sealed class ContainerAddressAllocator(IEngine engine)
         return attachment with
         {
             Ipv4Address = attachment.Ipv4Address
-                ?? (task.NeedsExclusiveStorage ? _slots.Select(task, network, containers) : null)
+                ?? (keepsSlotAddress ? _slots.Select(task, network, containers) : null)
                 ?? AllocateIpv4(network, taken, mustChoose),
             Ipv6Address = attachment.Ipv6Address ?? await AllocateIpv6Async(network, taken, ct),
         };

@@ -33,8 +33,17 @@ internal sealed class StorageHandoverCheck(IEngine engine, string clusterId, Tas
     public async Task<string?> FindBlockerAsync(AssignedTask task, CancellationToken ct) =>
         task.NeedsExclusiveStorage ? await FindBlockerAsync(task, FindMount, ct) : null;
 
+    /// <summary>For a task that may run beside the one that it replaces.</summary>
+    /// <inheritdoc cref="FindBlockerAsync(AssignedTask, CancellationToken)"/>
+    public Task<string?> FindOtherBlockerAsync(AssignedTask task, CancellationToken ct) =>
+        FindBlockerAsync(
+            task,
+            (own, other) => IsSameSlot(own, other) && IsStaying(other) ? null : FindMount(own, other),
+            ct
+        );
+
     /// <summary>
-    /// For a task with a database in a host folder: any writable mount of its predecessor may show the same files, through a
+    /// For a task with a database: any writable mount of its predecessor may show the same files, through a
     /// link or from another level of the tree.
     /// </summary>
     /// <inheritdoc cref="FindBlockerAsync(AssignedTask, CancellationToken)"/>

@@ -3,6 +3,7 @@ using Gantry.Model.Tasks;
 using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.ProjectFiles;
+using Gantry.Worker.Volumes;
 
 namespace Gantry.Worker.Tasks;
 
@@ -98,12 +99,10 @@ internal sealed class TaskStarter(
     /// <returns>What the task waits for, for display; null if it may start.</returns>
     private async Task<string?> FindStorageBlockerAsync(CancellationToken ct)
     {
-        if (Assignment.NeedsExclusiveStorage || Assignment.Run is not null)
+        if (Assignment is { NeedsExclusiveStorage: true, MayOverlap: false } or { Run: not null })
             return await context.Handover.FindBlockerAsync(Assignment, ct);
-        var hasDatabase =
-            status.Current.TakesOverDatabase || await context.HostFolders.HasDatabaseAsync(Assignment.Container, ct);
-        if (!hasDatabase)
-            return null;
+        if (!status.Current.TakesOverDatabase && !await HasDatabaseAsync(ct))
+            return Assignment.MayOverlap ? await context.Handover.FindOtherBlockerAsync(Assignment, ct) : null;
         var blocker = await context.Handover.FindDatabaseBlockerAsync(Assignment, ct);
         if (blocker is null)
             return null;
@@ -113,6 +112,11 @@ internal sealed class TaskStarter(
         status.Current = status.Current with { State = state, TakesOverDatabase = true };
         return blocker;
     }
+
+    private Task<bool> HasDatabaseAsync(CancellationToken ct) =>
+        Assignment.MayOverlap
+            ? new EmbeddedStoreFinder(context.Engine, context.HostFolders).MayHaveStoreAsync(Assignment.Container, ct)
+            : context.HostFolders.HasDatabaseAsync(Assignment.Container, ct);
 
     private async Task StartWithInitAsync(IDisposable? turn, CancellationToken ct)
     {

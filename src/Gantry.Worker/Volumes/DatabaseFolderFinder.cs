@@ -39,7 +39,12 @@ internal static class DatabaseFolderFinder
     /// misses is destroyed. It runs once for each start of a task.
     /// </summary>
     /// <exception cref="IOException">The path is no folder, or cannot be read.</exception>
-    public static bool HasDatabase(string path)
+    public static bool HasDatabase(string path) => HasEntry(path, IsDatabaseName);
+
+    public static bool IsDatabaseName(string name) => KnownNames.Contains(name);
+
+    /// <inheritdoc cref="HasDatabase"/>
+    public static bool HasEntry(string path, Predicate<string> isMatch)
     {
         using var root = FolderHandle.Open(path);
         var pending = new Queue<string[]>([
@@ -48,7 +53,7 @@ internal static class DatabaseFolderFinder
         for (var visited = 0; visited < MaxEntriesPerSearch && pending.TryDequeue(out var names); visited++)
         {
             var entries = List(root, names);
-            if (entries.Exists(KnownNames.Contains))
+            if (entries.Exists(isMatch))
                 return true;
             foreach (var entry in entries.Take(Math.Min(MaxEntriesPerFolder, MaxEntriesPerSearch - pending.Count)))
                 pending.Enqueue([.. names, entry]);

@@ -83,6 +83,27 @@ internal sealed class HostFolderInspector(string root, TimeProvider time)
         return false;
     }
 
+    /// <summary>Whether a file, or an entry of a folder, has such a name. What cannot be searched within two seconds may have one.</summary>
+    /// <param name="path">As this process sees it.</param>
+    public async Task<bool> MayHaveEntryAsync(string path, Predicate<string> isMatch, CancellationToken ct)
+    {
+        try
+        {
+            return await Task.Run(
+                    () =>
+                        File.Exists(path)
+                            ? isMatch(Path.GetFileName(path))
+                            : DatabaseFolderFinder.HasEntry(path, isMatch),
+                    ct
+                )
+                .WaitAsync(LookupTimeout, time, ct);
+        }
+        catch (Exception ex) when (ex is TimeoutException or IOException or UnauthorizedAccessException)
+        {
+            return true;
+        }
+    }
+
     /// <summary>Leaves out files without a write-ahead log, and what cannot be examined within two seconds. A missing path is empty.</summary>
     public async Task<IReadOnlyList<VolumeDiskUsage>> InspectAsync(IReadOnlyList<string> paths, CancellationToken ct)
     {

@@ -23,6 +23,9 @@ internal sealed class CliRun
 
     public bool IsTerminal { get; set; }
 
+    /// <inheritdoc cref="CliEnvironment.HasTypedLine"/>
+    public Func<bool> HasTypedLine { get; set; } = () => false;
+
     public ManualTime Time { get; } = new();
 
     /// <summary>Instead of <see cref="Time"/>.</summary>
@@ -59,5 +62,6 @@ internal sealed class CliRun
         {
             // The images of the machine that runs the tests must not take part.
             DockerProgram = "/nowhere/docker",
+            HasTypedLine = HasTypedLine,
         };
 }

@@ -18,6 +18,9 @@ internal sealed class ChangeSubmitter(CommandContext context)
 {
     public static readonly TimeSpan FetchTimeout = TimeSpan.FromMinutes(10);
 
+    private bool _owesUrls;
+    private bool _canLeaveWatch;
+
     /// <summary>Whether the server downloads a repository before it responds.</summary>
     public bool Fetches { get; init; }
 
@@ -32,6 +35,12 @@ internal sealed class ChangeSubmitter(CommandContext context)
 
     /// <summary>Printed if the change needs no deployment. Without it, only the server's warnings say why.</summary>
     public string? UnchangedMessage { get; init; }
+
+    private bool PrintsProgressText =>
+        View is null
+        && !context.IsQuiet
+        && !context.IsGiven(context.Common.Output)
+        && context.Get(context.Common.Progress) is not ("json" or "none");
 
     /// <summary>With <c>--dry-run</c>, only prints the plan.</summary>
     public async Task<int> RunAsync(ApiRequest<StackChangeResponse> change, CancellationToken ct)
@@ -52,12 +61,9 @@ internal sealed class ChangeSubmitter(CommandContext context)
     {
         var response = await SendAsync(deploy, ct);
         Target?.Remember(RepeatedWarnings.ListHashes(response.GetWarningGroups()));
+        _owesUrls = PrintsProgressText && !context.Get(context.Common.Detach);
         var code = await FollowAsync(response, $"{response.Plan.Stack} is already up to date.", ct);
-        var isSilent =
-            context.IsQuiet
-            || context.IsGiven(context.Common.Output)
-            || context.Get(context.Common.Progress) is "json" or "none";
-        if (code == ExitCode.Ok && !isSilent && !context.Get(context.Common.Detach))
+        if (code == ExitCode.Ok)
             await PrintUrlsAsync(response.Plan.Stack, ct);
         return code;
     }
@@ -143,12 +149,12 @@ internal sealed class ChangeSubmitter(CommandContext context)
         Deployment? last = null;
         try
         {
-            last = await new DeploymentMonitor(context.Api, context.Time).RunAsync(
-                id,
-                view,
-                seen => last = seen,
-                linkedCts.Token
-            );
+            var monitor = new DeploymentMonitor(context.Api, context.Time)
+            {
+                OnLive = live => AnnounceWatchAsync(live, linkedCts.Token),
+                LeavesWatch = () => _canLeaveWatch && context.Environment.HasTypedLine(),
+            };
+            last = await monitor.RunAsync(id, view, seen => last = seen, linkedCts.Token);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
@@ -166,6 +172,12 @@ internal sealed class ChangeSubmitter(CommandContext context)
         }
 
         PrintWarnings(last);
+        if (last.IsWatched() && _canLeaveWatch)
+        {
+            context.Printer.WriteNote($"The watch continues. For its result: gantry deployment watch {id.Value.Shown}");
+            return ExitCode.Ok;
+        }
+
         if (!last.NeedsUser)
             return ToExitCode(last);
         foreach (var service in last.Services.Where(s => s.NeedsUser))
@@ -189,8 +201,25 @@ internal sealed class ChangeSubmitter(CommandContext context)
             );
     }
 
+    private async Task AnnounceWatchAsync(Deployment deployment, CancellationToken ct)
+    {
+        await PrintUrlsAsync(deployment.Stack, ct);
+        // A line that is there already is the next command of a pasted script, which relies on the result.
+        var environment = context.Environment;
+        _canLeaveWatch =
+            PrintsProgressText
+            && environment is { InIsTerminal: true, OutIsTerminal: true }
+            && !environment.HasTypedLine();
+        if (_canLeaveWatch)
+            context.Printer.WriteLine("Watching for failures, which would roll it back. Press Enter to leave.");
+        context.Printer.Flush();
+    }
+
     private async Task PrintUrlsAsync(string stack, CancellationToken ct)
     {
+        if (!_owesUrls)
+            return;
+        _owesUrls = false;
         try
         {
             var status = await context.Api.CallAsync(StackApi.GetStatus.WithQuery("stack", stack), ct);

@@ -15,7 +15,8 @@ internal static class ProgressViewFactory
         {
             "auto" when context.Printer.IsTerminal && context.Environment.Variable("TERM") != "dumb" =>
                 new TerminalProgress(context.Printer),
-            "auto" or "plain" => new LineProgress(context.Printer),
+            "auto" => new LineProgress(context.Printer),
+            "plain" => new LineProgress(context.Printer) { ShowsEveryChange = true },
             "json" => new JsonProgress(context.Printer),
             "none" or "quiet" => new SilentProgress(),
             _ => throw CliException.CreateUsageError($"--progress {form}: must be auto, plain, json or none."),

@@ -55,6 +55,9 @@ internal static class DeploymentStateFormatter
     /// </summary>
     public static string FormatOutcome(Deployment deployment)
     {
+        if (deployment is { State: DeploymentState.Succeeded, LiveAt: { } liveAt, FinishedAt: { } end })
+            return $"{FormatSubject(deployment)} {FormatCompletion(deployment)}, and watched for {AgeFormatter.FormatShort(end - liveAt)}";
+
         var elapsed = deployment.FinishedAt is { } finished
             ? AgeFormatter.FormatShort(finished - deployment.CreatedAt)
             : null;
@@ -62,6 +65,10 @@ internal static class DeploymentStateFormatter
             ? $"{FormatSubject(deployment)} {FormatCompletion(deployment)}{(elapsed is null ? "" : $" in {elapsed}")}"
             : $"{FormatSubject(deployment)}: {GetNoun(deployment.Kind)} {FormatState(deployment.State)}{(elapsed is null ? "" : $" after {elapsed}")}";
     }
+
+    /// <summary>Formats the moment from which a deployment is watched, for example <c>shop is live after 4.2s</c>.</summary>
+    public static string FormatLive(Deployment deployment) =>
+        $"{FormatSubject(deployment)} is live after {AgeFormatter.FormatShort(deployment.LiveAt!.Value - deployment.CreatedAt)}";
 
     /// <summary>Name of the stack or service that the deployment changes.</summary>
     public static string FormatSubject(Deployment deployment) =>

@@ -17,13 +17,26 @@ internal sealed class TerminalProgress(Printer printer) : IProgressView
     private readonly long _start = printer.Environment.Time.GetTimestamp();
     private Deployment? _last;
     private int _drawnLines;
+    private bool _isLive;
 
     public bool ShowsElapsed => true;
 
     public void Show(Deployment deployment)
     {
+        // The bars stay where they are, above the URLs. Only a setback draws new ones.
+        var wasLive = _isLive;
+        _isLive = deployment.LiveAt is not null;
+        if (wasLive && _isLive)
+        {
+            if (deployment.State != DeploymentState.Running)
+                printer.WriteLine(printer.Colorize(DeploymentStateFormatter.FormatOutcome(deployment), Colour.Green));
+            return;
+        }
+
         _last = deployment;
         Draw();
+        if (_isLive)
+            Finish();
     }
 
     public void Tick() => Draw();
@@ -81,12 +94,17 @@ internal sealed class TerminalProgress(Printer printer) : IProgressView
 
         if (shown.Count < deployment.Services.Count)
             lines.Add($"and {deployment.Services.Count - shown.Count} more");
-        lines.Add(
-            deployment.State == DeploymentState.Running
-                ? $"{AgeFormatter.FormatShort(printer.Environment.Time.GetElapsedTime(_start))}"
-                : FitToWidth("", DeploymentStateFormatter.FormatOutcome(deployment), width, GetColour(deployment.State))
-        );
+        lines.Add(RenderLastLine(deployment, width));
         return lines;
+    }
+
+    private string RenderLastLine(Deployment deployment, int width)
+    {
+        if (deployment.IsWatched())
+            return FitToWidth("", DeploymentStateFormatter.FormatLive(deployment), width, Colour.Green);
+        return deployment.State == DeploymentState.Running
+            ? AgeFormatter.FormatShort(printer.Environment.Time.GetElapsedTime(_start))
+            : FitToWidth("", DeploymentStateFormatter.FormatOutcome(deployment), width, GetColour(deployment.State));
     }
 
     private static string RenderBar(ServiceDeploymentProgress service)

@@ -119,8 +119,8 @@ internal static class RequiredIngressCertificateFinder
     /// <summary>Lists the hosts of the routes that have this value of <c>tls</c>.</summary>
     public static IEnumerable<string> GetHosts(Snapshot state, string tls) =>
         state
-            .Services.Where(s => !s.IsRemoved)
-            .SelectMany(s => s.Spec.Ingress)
+            .Services.Where(s => !s.IsWithdrawn())
+            .SelectMany(s => s.AwaitsSuccessors ? s.GetRoutesInUse() : s.Spec.Ingress)
             .Where(r => r.Tls == tls)
             .SelectMany(r => r.Hosts)
             .Distinct()

@@ -60,7 +60,7 @@ internal sealed class RequestJudge(RequestLimit limit, RequestCheck check)
         Check = Check with
         {
             IsJudged = Check.IsJudged || next.Requests >= MinRequests,
-            AwaitsRequests = _before.Count > 0 && _rounds.Count == 0,
+
             HoldsUntil = new[] { _evidenceAt, _incompleteSince }.Max() + EvidenceWait,
             Failure = Check.Failure ?? FindFailure(round, next, previous),
         };

@@ -50,7 +50,7 @@ internal static class ServiceItemMapper
             return "removing";
         if (service.IsStopped)
             return "stopped";
-        if (FindLatestDeployment(state, service) is { State: DeploymentState.Running })
+        if (FindLatestDeployment(state, service) is { State: DeploymentState.Running, LiveAt: null })
             return "updating";
         if (service.Spec.Mode.IsJob)
             return JobItemMapper.GetState(state, service);

@@ -57,7 +57,7 @@ internal static class DeployWarnings
             new("no_effect", [.. FindUnusedLimits(spec)]),
             new("drift", NetworkAndVolumeDriftDetector.GetWarnings(state, spec)),
             .. request.Warnings,
-            new("update_order", [.. StorageSharing.FindWarnings(spec)]),
+            new("update_order", [.. StorageSharing.FindWarnings(state, spec)]),
         ];
     }
 

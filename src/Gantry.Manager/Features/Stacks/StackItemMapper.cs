@@ -99,7 +99,7 @@ internal static class StackItemMapper
             return "removing";
         if (stack.IsStopped)
             return stack.IsDown ? "down" : "stopped";
-        if (newest is { State: DeploymentState.Running })
+        if (newest is { State: DeploymentState.Running, LiveAt: null })
             return "updating";
         if (isCrashLooping)
             return ServiceTask.CrashLoop;

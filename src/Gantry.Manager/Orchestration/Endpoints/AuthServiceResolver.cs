@@ -21,7 +21,7 @@ internal static class AuthServiceResolver
             .OfType<string>()
             .Distinct()
         let matches = candidates
-            .Where(other => !other.IsRemoved && other.OneOffOf is null && HasName(other, name, routed))
+            .Where(other => !other.IsWithdrawn() && other.OneOffOf is null && HasName(other, name, routed))
             .GroupBy(other => other.Stack == routed.Stack)
             .MaxBy(isOwnStack => isOwnStack.Key)
             ?.ToList()

@@ -74,7 +74,7 @@ internal sealed record NetworkServiceAddresses
         var addresses = Addresses.ToBuilder();
         foreach (var id in changes.Services)
         {
-            if (changes.After.Find(id) is { IsRemoved: false } service)
+            if (changes.After.Find(id) is { } service && !service.IsWithdrawn())
                 addresses[id] = ServiceTaskAddresses.Build(
                     changes.After,
                     service,

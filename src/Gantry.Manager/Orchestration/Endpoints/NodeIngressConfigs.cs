@@ -67,7 +67,7 @@ internal sealed record NodeIngressConfigs
     }
 
     private static IEnumerable<Service> ListRoutedServices(Snapshot state, string stack) =>
-        state.GetServices(stack).Where(service => !service.IsRemoved && service.GetRoutesInUse().Count > 0);
+        state.GetServices(stack).Where(service => !service.IsWithdrawn() && service.GetRoutesInUse().Count > 0);
 
     private static List<Service> AddAuthServices(Snapshot state, StackItems<Service> routed)
     {

@@ -19,7 +19,7 @@ internal static class ServedRouteSelector
         var routes = service.FileSpec.Ingress.ToList();
         var changed = state
             .GetServices(service.Stack)
-            .Where(other => other is { IsRemoved: false, RouteChange: not null } && other.GetRoutesInUse().Count > 0)
+            .Where(other => other.RouteChange is not null && !other.IsWithdrawn() && other.GetRoutesInUse().Count > 0)
             .Select(other => (Service: other, Endpoints: ServiceEndpoints.Find(state, other)))
             .ToList();
         foreach (var (target, endpoints) in changed)
@@ -46,8 +46,38 @@ internal static class ServedRouteSelector
             }
         }
 
-        return routes;
+        return service.AwaitsSuccessors ? [.. routes, .. ListDropped(state, service)] : routes;
     }
+
+    /// <summary>Returns the previous routes of a service, for the hosts on which no other route takes their place.</summary>
+    private static IEnumerable<IngressRoute> ListDropped(Snapshot state, Service service)
+    {
+        var taken = state
+            .GetServices(service.Stack)
+            .SelectMany(other => ListRoutesBefore(other, service))
+            .SelectMany(route => route.Claims)
+            .ToHashSet();
+        var foreignHosts = state
+            .Services.Where(other => other.Stack != service.Stack)
+            .SelectMany(other => other.GetRoutesInUse())
+            .SelectMany(route => route.Hosts.DefaultIfEmpty("*"))
+            .ToHashSet();
+        foreach (var route in service.RouteChange!.Previous)
+        {
+            var hosts = route
+                .Hosts.DefaultIfEmpty("*")
+                .Where(host => !foreignHosts.Contains(host) && !taken.Overlaps((route with { Hosts = [host] }).Claims))
+                .ToList();
+            if (hosts.Count > 0)
+                yield return route.Hosts.Count == 0 ? route : route with { Hosts = hosts };
+        }
+    }
+
+    // After an interrupted release, two services may have dropped the same route.
+    private static IReadOnlyList<IngressRoute> ListRoutesBefore(Service other, Service service) =>
+        other.AwaitsSuccessors && string.CompareOrdinal(other.Name, service.Name) < 0
+            ? other.GetRoutesInUse()
+            : other.FileSpec.Ingress;
 
     /// <summary>Returns the version of a route whose port and protocol apply to one container.</summary>
     public static IngressRoute SelectVersion(

@@ -15,7 +15,7 @@ internal sealed record ServiceOnNetwork(
     /// <summary>Returns the services of a stack, once for each of their networks.</summary>
     public static IEnumerable<ServiceOnNetwork> List(Snapshot state, string stack)
     {
-        var services = state.GetServices(stack).Where(service => !service.IsRemoved).ToList();
+        var services = state.GetServices(stack).Where(service => !service.IsWithdrawn()).ToList();
         var linking = services.FindAll(service => service.FileSpec.Links.Count > 0);
         foreach (var service in services)
         {

@@ -87,6 +87,7 @@ internal static class ReconcileRound
         {
             DeploymentProgressRecorder.Apply(context, stack);
             ReleaseReconciler.EndIfProven(tx, stack);
+            RemovalOrder.ScheduleEnd(context, stack);
         }
 
         if (scope.IncludesStep(nameof(Rebalancer)) && !tx.IsFull)

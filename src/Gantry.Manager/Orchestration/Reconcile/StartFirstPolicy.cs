@@ -19,15 +19,15 @@ internal static class StartFirstPolicy
         && StorageSharing.FindExclusiveReason(service) is null;
 
     /// <summary>
-    /// Whether an update starts the new task of a slot beside the old one. A host port, a fixed address, or a volume
-    /// that no other replica writes to can only be held by one of them. If the file names no order, they also do not
+    /// Whether an update starts the new task of a slot beside the old one. A host port, a fixed address, or a database
+    /// can only be held by one of them. If the file names no order, they also do not
     /// share other data, a job, or the node of a global service.
     /// </summary>
     public static bool ShouldStartFirst(Service service) => !SidecarReconciler.IsOne(service) && CanRunTwice(service);
 
     private static bool CanRunTwice(Service service) =>
         !ExclusiveResourceHandover.HasAny(service.Container)
-        && StorageSharing.FindExclusiveReason(service) is null
+        && StorageSharing.FindUpdateReason(service) is null
         && (
             service.UpdatePolicy.Order is { } order
                 ? order == UpdateOrder.StartFirst
@@ -42,7 +42,7 @@ internal static class StartFirstPolicy
     public static string? GetStopFirstReason(Service service)
     {
         if (service.UpdatePolicy.Order is { } order)
-            return order == UpdateOrder.StartFirst ? StorageSharing.FindExclusiveReason(service) : null;
+            return order == UpdateOrder.StartFirst ? StorageSharing.FindUpdateReason(service) : null;
         return StorageSharing.FindExclusiveReason(service)
             ?? (service.WantedReplicas == 1 ? FindReasonOfOnlyTask(service) : FindSharedVolumeReason(service));
     }
@@ -79,6 +79,9 @@ internal static class StartFirstPolicy
     {
         if (!CanRunTwice(service) || next is { Observed.TakesOverDatabase: true })
             return false;
+        if (StorageSharing.OverlapsOnVolume(service))
+            return next is { NodeId: { } home }
+                && state.GetTasks(service.Id).All(task => task.IsOver || task.NodeId == home);
         if (service.UpdatePolicy.Order is not null || next is not { NodeId: { } id, Reservation.MemoryBytes: > 0 })
             return true;
         return state.Find(id) is not { } node || state.GetReservedResources(id).MemoryBytes <= node.Facts.MemoryBytes;

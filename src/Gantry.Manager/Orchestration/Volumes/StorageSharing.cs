@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
@@ -22,6 +23,35 @@ internal static class StorageSharing
             return $"each replica has its own volume at {path}";
         return FindVolumeReason(spec) ?? FindDatabaseReason(spec.Container);
     }
+
+    /// <summary>Like <see cref="FindExclusiveReason"/>, for an update, whose tasks share a node.</summary>
+    public static string? FindUpdateReason(Service service) =>
+        OverlapsOnVolume(service) ? null : FindExclusiveReason(service);
+
+    /// <summary>Whether its only task is replaced beside its successor, unless the node finds a store in its storage (decision 0101).</summary>
+    public static bool OverlapsOnVolume(Service service) =>
+        service is { MayOverlapOnVolume: true, UpdatePolicy.Order: UpdateOrder.StartFirst }
+        && CanOverlapOnVolume(service);
+
+    /// <summary>Whether the deploy of this revision has accepted an order that was overruled.</summary>
+    public static bool IsOverlapAccepted(StackRevision? revision, Service service) =>
+        revision?.AcceptedDangers?.Contains(FormatOverlapName(service)) is true;
+
+    private static string FormatOverlapName(Service service) =>
+        Danger.FormatName(Danger.StartFirst, service.FullName, data: "");
+
+    private static bool CanOverlapOnVolume(Service service)
+    {
+        var container = service.Spec.Container;
+        return service.Spec.Replicas <= 1
+            && !service.GetAnonymousPaths(container).Any()
+            && !container.Mounts.Any(mount =>
+                !mount.ReadOnly && (IsPerSlot(mount) || MayHoldDatabase(container, mount))
+            );
+    }
+
+    private static bool MayHoldDatabase(ContainerSpec container, Mount mount) =>
+        mount.Type is MountType.Volume or MountType.Bind && DatabaseImage.MayBeIn(container, mount);
 
     private static string? FindVolumeReason(ServiceSpec spec)
     {
@@ -72,13 +102,21 @@ internal static class StorageSharing
             .Distinct();
 
     /// <summary>Returns a warning for each service that asks for old and new tasks side by side, although its storage forbids that.</summary>
-    public static IEnumerable<string> FindWarnings(StackSpec stack)
+    public static IEnumerable<string> FindWarnings(Snapshot state, StackSpec stack)
     {
         foreach (var spec in stack.Services.Where(spec => spec.Container.Mounts.Count > 0))
         {
             var service = new Service(default, stack.Name, spec, ServiceOverrides.None, Revision: 0, default, default);
-            if (FindOverlapSetting(service) is { } setting && FindExclusiveReason(service) is { } reason)
-                yield return $"The old tasks of {service.FullName} stop before the new ones start, in spite of {setting}: {reason}.";
+            if (FindOverlapSetting(service) is not { } setting || FindExclusiveReason(service) is not { } reason)
+                continue;
+            var warning = $"The old tasks of {service.FullName} stop before the new ones start, in spite of {setting}";
+            if (!service.AsksForOverlapOnVolume() || !CanOverlapOnVolume(service))
+                yield return $"{warning}: {reason}.";
+            else if (
+                state.FindService(stack.Name, spec.Name) is { MayOverlapOnVolume: false } deployed
+                && deployed.AsksForOverlapOnVolume()
+            )
+                yield return $"{warning}, until a deploy that changes the stack has --accept {FormatOverlapName(service)}. Both then write to its volume at once.";
         }
     }
 

@@ -32,56 +32,23 @@ internal static class DeploymentProgressRecorder
         var newest = deployments.Count > 0 ? deployments[^1] : null;
         foreach (var deployment in deployments.Where(d => d.State == DeploymentState.Running))
         {
-            if (IsTakenOver(deployment, deployments))
+            if (!IsTakenOver(deployment, deployments))
+                Follow(context, deployment);
+            else if (deployment.LiveAt is not null)
+                Finish(context, deployment, DeploymentState.Succeeded, reason: null);
+            else
                 Finish(
                     context,
                     deployment,
                     DeploymentState.Superseded,
                     $"Superseded by deployment {newest?.Id.Value.Shown}."
                 );
-            else
-                Follow(context, deployment);
         }
-
-        if (newest is { State: DeploymentState.Succeeded, FinishedAt: { } finishedAt })
-            FailLate(context, newest, finishedAt);
 
         foreach (
             var old in FindExpired(context, stack, deployments).Where(d => d.State != DeploymentState.Running).ToList()
         )
             context.Tx.Remove(old.Id);
-    }
-
-    /// <summary>
-    /// An update is watched for a while after its deployment has succeeded: if it is rolled back then, the deployment
-    /// has failed after all.
-    /// </summary>
-    private static void FailLate(ReconcileContext context, Deployment deployment, DateTimeOffset finishedAt)
-    {
-        var undone = context
-            .Tx.State.GetServices(deployment.Stack)
-            .FirstOrDefault(s =>
-                (deployment.Service is null || s.Name == deployment.Service)
-                && s.Rollback is { IsRequested: false, CausedBy: null } rollback
-                && rollback.At >= finishedAt
-            );
-        if (undone is not null)
-            Finish(
-                context,
-                deployment with
-                {
-                    Services =
-                    [
-                        .. deployment.Services.Select(s =>
-                            s.Service == undone.Name ? s with { State = DeploymentState.Failed } : s
-                        ),
-                    ],
-                },
-                DeploymentState.Failed,
-                undone.Rollback!.IsReturn
-                    ? undone.Rollback.Reason
-                    : $"{undone.Rollback.Reason} {DeploymentRelease.RolledBack}"
-            );
     }
 
     private static IEnumerable<Deployment> FindExpired(
@@ -144,6 +111,7 @@ internal static class DeploymentProgressRecorder
         var services = GetServices(state, deployment);
         var release = DeploymentRelease.Find(state, deployment);
         var progress = services
+            .Where(s => s is not { IsRemoved: true, AwaitsSuccessors: true })
             .Select(s => DeploymentRelease.Adjust(state, release, s, GetProgress(context, s, deployment)))
             .ToList();
         if (
@@ -156,6 +124,7 @@ internal static class DeploymentProgressRecorder
         var next = deployment with
         {
             Services = progress,
+            LiveAt = null,
             AllowedActions =
             [
                 .. Enum.GetValues<RolloutAction>().Where(action => services.Any(s => context.Tx.Allows(s, action))),
@@ -165,10 +134,21 @@ internal static class DeploymentProgressRecorder
         };
         if (DeploymentRelease.FindFailure(state, release, next) is { } failure)
             Finish(context, next with { FailedService = failure.Service }, DeploymentState.Failed, failure.Reason);
-        else if (release?.Failure is null && progress.All(p => p.State == DeploymentState.Succeeded))
-            Finish(context, next, DeploymentState.Succeeded, reason: null);
-        else if (HasNews(deployment, next))
-            context.Tx.Put(next);
+        else if (release?.Failure is not null || !IsComplete(services, progress))
+            PutNews(context.Tx, deployment, next);
+        else if (services.Exists(service => DeploymentWatch.Covers(context, deployment, service)))
+            PutNews(context.Tx, deployment, next with { LiveAt = deployment.LiveAt ?? context.Now });
+        else
+            Finish(context, next with { LiveAt = deployment.LiveAt }, DeploymentState.Succeeded, reason: null);
+    }
+
+    private static bool IsComplete(List<Service> services, List<ServiceDeploymentProgress> progress) =>
+        progress.TrueForAll(p => p.State == DeploymentState.Succeeded) && !services.Exists(s => s.AwaitsSuccessors);
+
+    private static void PutNews(Transaction tx, Deployment before, Deployment after)
+    {
+        if (HasNews(before, after))
+            tx.Put(after);
     }
 
     private static List<Service> GetServices(Snapshot state, Deployment deployment) =>
@@ -206,6 +186,7 @@ internal static class DeploymentProgressRecorder
     private static bool HasNews(Deployment before, Deployment after) =>
         !after.Services.SequenceEqual(before.Services)
         || after.Failures.Count != before.Failures.Count
+        || after.LiveAt != before.LiveAt
         || !after.AllowedActions.SequenceEqual(before.AllowedActions)
         || !after.EngineWarnings.SequenceEqual(before.EngineWarnings);
 
@@ -296,7 +277,7 @@ internal static class DeploymentProgressRecorder
             service.Name,
             DeploymentState.Running,
             CountDesired(context, service),
-            CountDone(context, service, current, failures)
+            CountDone(context, service, current, failures, GetMonitor(context, deployment, service))
         )
         {
             Old = tasks.Count(t => t.Revision != service.Revision && !t.IsOver),
@@ -324,9 +305,13 @@ internal static class DeploymentProgressRecorder
     {
         if (RequestGate.Holds(context, service))
             return progress with { Blocked = "watching the requests to its new tasks" };
-        if (RolloutProgressLimit.GetWaitReason(service) is { } stage)
-            return progress with { Blocked = stage, NeedsUser = RolloutProgressLimit.NeedsUser(service) };
-        return RequestGate.AwaitsFirstRequests(context, service) ? progress : null;
+        return RolloutProgressLimit.GetWaitReason(service) is { } stage
+            ? progress with
+            {
+                Blocked = stage,
+                NeedsUser = RolloutProgressLimit.NeedsUser(service),
+            }
+            : null;
     }
 
     private static ServiceDeploymentProgress MarkSucceeded(
@@ -462,14 +447,19 @@ internal static class DeploymentProgressRecorder
         return ConflictingPortDetector.DescribeConflict(context.Tx.State, service) is null;
     }
 
+    // An explicit monitor period applies to every task, including healthy ones. An update is live before it ends.
+    private static TimeSpan? GetMonitor(ReconcileContext context, Deployment deployment, Service service) =>
+        DeploymentWatch.Covers(context, deployment, service) ? null : service.UpdatePolicy.Monitor;
+
     private static int CountDone(
         ReconcileContext context,
         Service service,
         List<ServiceTask> current,
-        DeploymentFailures failures
+        DeploymentFailures failures,
+        TimeSpan? monitor
     ) =>
         current
-            .Where(t => IsDone(context, service, t, failures))
+            .Where(t => IsDone(context, service, t, failures, monitor))
             // A global service has no other place for the task of a silent node, and must not hold up every deploy.
             .Where(t => t.Slot == 0 || NodeLossTracker.FindUnreachableNode(context.Tx.State, t) is null)
             .Select(t => (t.Slot, t.Slot == 0 ? t.NodeId : null))
@@ -490,15 +480,20 @@ internal static class DeploymentProgressRecorder
         return nodes == 0 && context.MissingNodeOf(service) is not null ? 1 : nodes;
     }
 
-    private static bool IsDone(ReconcileContext context, Service service, ServiceTask task, DeploymentFailures failures)
+    private static bool IsDone(
+        ReconcileContext context,
+        Service service,
+        ServiceTask task,
+        DeploymentFailures failures,
+        TimeSpan? monitor
+    )
     {
         if (task.State == TaskState.Complete)
             return task is { HasCompleted: true, IsStopRequested: false }
                 && service.Spec.Restart.Condition is RestartCondition.None or RestartCondition.OnFailure;
 
-        // An explicit monitor period applies to every task, including healthy ones.
         var doneAt =
-            service.UpdatePolicy.Monitor is { } monitor && task.IsInService
+            monitor is not null && task.IsInService
                 ? task.InServiceSince + monitor
                 : task.GetStableTime(failures.GetProofTime(task));
         if (failures.IsCrashLoop(task) || doneAt is not { } stableAt || RolloutReconciler.AwaitsPort(context, task))

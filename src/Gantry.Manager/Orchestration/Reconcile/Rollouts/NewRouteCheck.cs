@@ -23,7 +23,7 @@ internal static class NewRouteCheck
         foreach (var service in changed.TakeWhile(_ => !context.Tx.IsFull))
         {
             var servesForAnother = service.RouteChange!.Previous.Any(old => replacements.Exists(old.Covers));
-            if (unproven[service.Id].Count == 0 && !servesForAnother)
+            if (unproven[service.Id].Count == 0 && !servesForAnother && !service.AwaitsSuccessors)
                 context.Tx.Put(service with { RouteChange = null });
         }
     }

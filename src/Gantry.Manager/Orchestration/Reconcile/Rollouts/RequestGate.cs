@@ -9,8 +9,6 @@ namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
 /// </summary>
 internal static class RequestGate
 {
-    private static readonly TimeSpan MaxFirstRequestWait = TimeSpan.FromSeconds(1);
-
     /// <summary>Whether the old tasks must stay, and the update must not end.</summary>
     public static bool Holds(ReconcileContext context, Service service)
     {
@@ -26,12 +24,6 @@ internal static class RequestGate
     /// <summary>Whether the new tasks are suspected of failing, so that no further ones may start.</summary>
     public static bool AwaitsVerdict(ReconcileContext context, Service service) =>
         !context.IsPlan && IsAhead(context, service, RequestLimit.FindCheck(service)?.HoldsUntil);
-
-    /// <summary>Whether the deployment must not report its success yet.</summary>
-    public static bool AwaitsFirstRequests(ReconcileContext context, Service service) =>
-        !context.IsPlan
-        && RequestLimit.FindCheck(service) is { AwaitsRequests: true }
-        && IsAhead(context, service, RequestLimit.FindServingSince(context.Tx.State, service) + MaxFirstRequestWait);
 
     private static bool IsAhead(ReconcileContext context, Service service, DateTimeOffset? end)
     {

@@ -30,7 +30,8 @@ internal static class ServiceReconciler
         else
         {
             RestartRequestReconciler.Apply(context, service);
-            Reconcile(context, service);
+            if (service is not { IsRemoved: true, AwaitsSuccessors: true })
+                Reconcile(context, service);
         }
 
         PreStartReconciler.Apply(context, service);

@@ -23,8 +23,13 @@ internal static class StackReconciler
     {
         if (context.Tx.State.FindStack(name) is not { } stack)
             return [];
-        if (stack.IsRemoved)
-            return TearDown(context, stack);
+        var touched = stack.IsRemoved ? TearDown(context, stack) : Derive(context, stack);
+        return [.. touched, .. RemovalOrder.EndWaits(context, name)];
+    }
+
+    private static List<ServiceId> Derive(ReconcileContext context, Stack stack)
+    {
+        var name = stack.Name;
         if (
             stack.Revision == stack.AppliedRevision
             || context.Tx.State.FindStackRevision(name, stack.Revision) is not { } revision
@@ -122,17 +127,17 @@ internal static class StackReconciler
                 return touched;
             if (revision.LeavesAlone(context.Tx.State.FindService(stack.Name, spec.Name)))
                 continue;
-            touched.Add(
-                revision.RollbackTo is null
-                    ? DeriveService(
-                        context,
-                        stack,
-                        spec,
-                        backedUpAt ?? revision.CreatedAt,
-                        keepsOverrides: revision.IsAmendment
-                    ).Id
-                    : RollBackService(context, stack, spec, revision, OneTimeJobs.Contains(spec, awaited))
-            );
+            var id = revision.RollbackTo is null
+                ? DeriveService(
+                    context,
+                    stack,
+                    spec,
+                    backedUpAt ?? revision.CreatedAt,
+                    keepsOverrides: revision.IsAmendment
+                ).Id
+                : RollBackService(context, stack, spec, revision, OneTimeJobs.Contains(spec, awaited));
+            RemovalOrder.KeepDroppedRoutes(context, context.Tx.State.Find(id)!);
+            touched.Add(id);
         }
 
         if (!revision.Prune)
@@ -147,7 +152,7 @@ internal static class StackReconciler
         {
             if (context.Tx.IsFull)
                 return touched;
-            context.Tx.Put(removed with { IsRemoved = true, UpdatedAt = context.Now });
+            RemovalOrder.Remove(context, removed);
             touched.Add(removed.Id);
         }
 
@@ -249,6 +254,12 @@ internal static class StackReconciler
                 HaltReason = null,
                 Rollback = null,
                 UpdatedAt = deployedAt,
+                MayOverlapOnVolume =
+                    service.MayOverlapOnVolume
+                    || StorageSharing.IsOverlapAccepted(
+                        tx.State.FindStackRevision(stack.Name, stack.Revision),
+                        service
+                    ),
                 AffinityChangedAt =
                     service.Revision > 0 && !HasSameNeighbours(service.FileSpec.Placement, spec.Placement)
                         ? deployedAt
