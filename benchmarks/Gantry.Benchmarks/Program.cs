@@ -28,6 +28,7 @@ Benchmark[] all =
     TokenTiming.Benchmark,
     ReleaseSpeed.Benchmark,
     ProjectSpeed.Benchmark,
+    ChangeSpeed.Benchmark,
     ServerUnderStrain.Benchmark,
     OpenPages.Benchmark,
     SessionScale.Benchmark,

@@ -160,7 +160,7 @@ internal sealed class BuildSpeed(BenchmarkRun run, GitServer git, ServerProcess 
 
         await starting;
         await RunAsync(
-            $"while gantry stack ls | grep -q updating || docker ps | grep -q gantry-build; do sleep 0.2; done",
+            $"while gantry deployment ls | grep -q 'in progress' || docker ps | grep -q gantry-build; do sleep 0.2; done",
             ct
         );
         return seconds;

@@ -76,14 +76,23 @@ internal static class GitSourceCost
             await server.WaitUntilAsync(
                 async token =>
                     (await server.Api.GetAsync(DeploymentApi.List, token)).Items.Any(deployment =>
-                        (deployment.Stack, deployment.ToRevision, deployment.State)
-                        == (stack, round + 1, DeploymentState.Succeeded)
+                        (deployment.Stack, deployment.ToRevision) == (stack, round + 1) && deployment.LiveAt is not null
                     ),
                 Eventually.WaitTimeout,
                 $"{stack} is deployed",
                 ct
             );
-            return run.Time.GetElapsedTime(began).TotalSeconds;
+            var seconds = run.Time.GetElapsedTime(began).TotalSeconds;
+            await server.WaitUntilAsync(
+                async token =>
+                    (await server.Api.GetAsync(DeploymentApi.List, token)).Items.All(deployment =>
+                        deployment.State == DeploymentState.Succeeded
+                    ),
+                Eventually.WaitTimeout,
+                "the watch has ended",
+                ct
+            );
+            return seconds;
         }
     }
 

@@ -8,7 +8,7 @@ namespace Gantry.Benchmarks.Servers;
 internal static class ProjectSpeed
 {
     private const string Compose = "docker-compose-5.5.1";
-    private const int Deploys = 7;
+
     private const int Reads = 30;
     private const string Project = """
         x-service: &service {image: 'busybox:1.36', init: true, command: sleep 1d, environment: {VERSION: $VERSION}}
@@ -24,48 +24,20 @@ internal static class ProjectSpeed
         """;
 
     public static Benchmark Benchmark { get; } =
-        new("project", "a changed variable, status and ps in a project of three services", RunAsync);
+        new("project", "status and ps in a project of three services", RunAsync);
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
         using var folder = new WorkFolder("project");
         folder.Write("compose.yaml", $"name: shop\n{Project}");
         folder.Write(".env", "VERSION=0\n");
-        var baseline = run with { Binary = GantryBinary.GetBaseline(IngressSpeed.Baseline) };
-        double before;
-        await using (var old = await BenchServer.StartAsync(baseline, ct))
-        {
-            before = await MeasureDeployAsync(baseline, old);
-            await old.RemoveAsync("shop", ct);
-        }
-
         await using var server = await BenchServer.StartAsync(run, ct);
-        var after = await MeasureDeployAsync(run, server);
+        await ExecuteAsync(server, run.Binary, "deploy", "shop", "--yes");
         await ExecuteAsync(server, Compose, "-p", "reference", "up", "-d");
-        List<Figure> figures =
-        [
-            new(
-                $"a changed variable ({after:0.0} s), over {IngressSpeed.Baseline} ({before:0.0} s)",
-                after / before,
-                "×",
-                Target.AtMost(0.65)
-            ),
-            await CompareWithComposeAsync("status"),
-            await CompareWithComposeAsync("ps"),
-        ];
+        List<Figure> figures = [await CompareWithComposeAsync("status"), await CompareWithComposeAsync("ps")];
         await ExecuteAsync(server, Compose, "-p", "reference", "down");
         await server.RemoveAsync("shop", ct);
         return figures;
-
-        async Task<double> MeasureDeployAsync(BenchmarkRun build, BenchServer target)
-        {
-            List<double> seconds = [];
-            for (var version = 0; version <= Deploys; version++)
-                seconds.Add(await ExecuteAsync(target, $"VERSION={version}", build.Binary, "deploy", "shop", "--yes"));
-
-            // The first one creates the stack.
-            return Samples.Median(seconds.Skip(1));
-        }
 
         async Task<Figure> CompareWithComposeAsync(string command)
         {

@@ -67,7 +67,7 @@ internal static class ReleaseSpeed
         ];
     }
 
-    /// <returns>How long it took until the deployment had ended, well or not.</returns>
+    /// <returns>How long it took until the new version was live, or the deployment had failed.</returns>
     private static async Task<TimeSpan> DeployAsync(BenchServer server, int port, string version, CancellationToken ct)
     {
         var begin = TimeProvider.System.GetTimestamp();
@@ -87,8 +87,8 @@ internal static class ReleaseSpeed
         );
         await server.WaitUntilAsync(
             async token =>
-                (await server.CallAsync(DeploymentApi.List.WithQuery("stack", Stack), token)).Items[0].State
-                != DeploymentState.Running,
+                (await server.CallAsync(DeploymentApi.List.WithQuery("stack", Stack), token)).Items[0]
+                    is not { State: DeploymentState.Running, LiveAt: null },
             ct
         );
         return TimeProvider.System.GetElapsedTime(begin);

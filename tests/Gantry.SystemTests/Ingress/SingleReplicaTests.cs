@@ -60,7 +60,8 @@ public sealed class SingleReplicaTests
               (n=0; until [ -e released ]; do n=$((n + 1)); {{curl}} -d $client$n; done >answer-$client) &
             done
             for version in 1 2 3 4 bad 6 7 8 9 10; do
-              if VERSION=$version gantry deploy shop >&2; then echo 0; else echo $?; fi
+              if VERSION=$version gantry deploy shop >&2; then code=0; else code=$?; fi
+              echo $code:$(gantry exec -T shop_web printenv VERSION)
             done
             touch released
             wait
@@ -71,7 +72,7 @@ public sealed class SingleReplicaTests
             await RunAsync("gantry exec -T shop_web cat /uploads/log")
         );
 
-        Assert.Equal("0 0 0 0 4 0 0 0 0 0", string.Join(' ', codes));
+        Assert.Equal("0:1 0:2 0:3 0:4 4:4 0:6 0:7 0:8 0:9 0:10", string.Join(' ', codes));
         Assert.Equal(["done 200"], answers.Distinct());
         Assert.Equal(answers.Length + 1, uploads.Length);
         Assert.Distinct(uploads);

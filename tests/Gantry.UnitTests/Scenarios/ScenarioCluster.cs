@@ -620,6 +620,9 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             select $"{service.FullName} at v{service.Revision}:{string.Concat(slots)}\n"
         );
 
+    private static string FormatState(Deployment deployment) =>
+        deployment.IsWatched() ? "live" : deployment.State.ToString().ToLowerInvariant();
+
     /// <summary>The last deployment of the whole stack, as the command that waits for it reports it.</summary>
     private string FormatResult(string stack)
     {
@@ -629,7 +632,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             .Services.Where(s => s.Blocked is not null && deployment.State != DeploymentState.Failed)
             .Select(s => $"  {s.Service}: {s.Blocked}\n");
         var retained = deployment.KeptChanges.Select(k => $"  {k.Service} {k.Describe()}\n");
-        return $"{deployment.State.ToString().ToLowerInvariant()}{reason}\n{string.Concat(notes.Concat(retained))}";
+        return $"{FormatState(deployment)}{reason}\n{string.Concat(notes.Concat(retained))}";
     }
 
     /// <summary>Lists each network with its subnet on each node.</summary>
@@ -720,7 +723,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
         {
             lines.Append(
                 CultureInfo.InvariantCulture,
-                $"{deployment.Stack} {deployment.FromRevision}->{deployment.ToRevision} {deployment.State.ToString().ToLowerInvariant()}"
+                $"{deployment.Stack} {deployment.FromRevision}->{deployment.ToRevision} {FormatState(deployment)}"
             );
             lines.Append(deployment.Reason is null ? "\n" : $": {deployment.Reason}\n");
             foreach (var service in deployment.Services)
@@ -739,7 +742,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     {
         var deployment = State.GetDeployments(stack).Last();
         var lines = new StringBuilder(
-            $"{deployment.State}, allows: {(deployment.AllowedActions.Count > 0 ? string.Join(", ", deployment.AllowedActions) : "nothing")}\n".ToLowerInvariant()
+            $"{FormatState(deployment)}, allows: {(deployment.AllowedActions.Count > 0 ? string.Join(", ", deployment.AllowedActions) : "nothing")}\n".ToLowerInvariant()
         );
         foreach (var task in deployment.Tasks)
         {

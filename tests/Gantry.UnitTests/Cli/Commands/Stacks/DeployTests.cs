@@ -15,7 +15,7 @@ public sealed class DeployTests
     private const string Watch = "GET /v1/deployments/dddddddddddddddd";
 
     [Fact]
-    public async Task Waits_and_prints_a_line_with_its_time_for_each_change()
+    public async Task Waits_and_prints_a_line_with_its_time_for_each_service()
     {
         await using var server = await ServerAsync(Canned.Change(PlannedChangeType.Create));
         server.Events(
@@ -29,7 +29,6 @@ public sealed class DeployTests
 
         Assert.Equal(
             """
-            2030-01-01T00:00:00Z shop_web 1/3 in progress: waits for health
             2030-01-01T00:00:00Z shop_web 3/3 done
             2030-01-01T00:00:00Z shop deployed in 4.2s
 
