@@ -21,7 +21,8 @@ internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider 
     /// </summary>
     private static readonly TimeSpan WithdrawalTimeout = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromMilliseconds(50);
 
     /// <param name="desired">
     /// The newest assignment: its timeout may change, for example when the stack is removed meanwhile.
@@ -37,7 +38,7 @@ internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider 
             && ReceivesTraffic(desired(), container)
             && time.GetElapsedTime(since) < WithdrawalTimeout
         )
-            await Task.Delay(CheckInterval, time, ct);
+            await WaitAsync(since, ct);
         if (!await IsIdleAsync(desired, container, ct))
             context.HostNetwork.ForgetEndedConnections(container.Addresses);
     }
@@ -53,7 +54,7 @@ internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider 
         long? idleSince = null;
         while (desired().DrainFor > time.GetElapsedTime(since))
         {
-            await Task.Delay(CheckInterval, time, ct);
+            await WaitAsync(since, ct);
 
             // Check twice. Reading thousands of closed connections is slow, and can miss a connection that opens
             // meanwhile.
@@ -72,6 +73,10 @@ internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider 
 
         return false;
     }
+
+    // Most drains end at once, and a replacement may be waiting. A long one is checked less often.
+    private Task WaitAsync(long since, CancellationToken ct) =>
+        Task.Delay(time.GetElapsedTime(since) < 2 * LateClientGracePeriod ? MinInterval : MaxInterval, time, ct);
 
     private bool ReceivesTraffic(AssignedTask task, ObservedTaskContainer container) =>
         task.IsAnnounced || context.Published.Contains(container.Addresses) == true;

@@ -1,3 +1,4 @@
+using Gantry.SimulatedTests.Sources;
 using Gantry.Testing;
 using static Gantry.SimulatedTests.Stacks.ChangedShop;
 
@@ -87,6 +88,31 @@ public sealed class ChangeSequenceTests
 
         await shop.ChangeAsync(OtherVariable, expected[OtherVariable] = "v3");
         Assert.Equal(expected, shop.Read());
+    }
+
+    [Theory]
+    [InlineData("v2")]
+    [InlineData("broken")]
+    public async Task An_image_runs_only_with_the_value_that_it_was_built_with(string first)
+    {
+        await using var shop = await BuiltShop.StartAsync();
+        await shop.PushAsync("'${V:-v1}'", "environment: {V: '${V:-v1}', X: '${X:-0}'}");
+        await shop.Cluster.RunAsync(shop.Follow);
+        var expected = "v1";
+
+        foreach (
+            var (name, value) in ((string, string)[])
+                [("V", first), ("X", "1"), ("V", "broken"), ("X", "2"), ("V", "v3")]
+        )
+        {
+            await shop.Cluster.TryRunAsync($"env set -p shop {name}={value} --yes");
+            expected = name == "V" && value != "broken" ? value : expected;
+            Assert.Equal([expected], shop.ListVersions());
+        }
+
+        Assert.All(shop.Cluster.History.Where(container => container.Service == "shop_web"), web =>
+            Assert.Equal(shop.Builder.GetVersion(web), web.GetVariable("V"))
+        );
     }
 
     [Fact]

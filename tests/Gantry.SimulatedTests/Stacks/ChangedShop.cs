@@ -1,3 +1,6 @@
+using System.Text.Json;
+using Gantry.Cli.Output;
+using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
@@ -37,17 +40,25 @@ internal sealed class ChangedShop(FollowedShop shop, bool followsGit, string set
         return changed;
     }
 
-    /// <summary>Makes one change, and lets its release end.</summary>
+    /// <summary>Makes one change, lets its release end, and checks that just the services of its plan have got new containers.</summary>
     public async Task ChangeAsync(string kind, string value)
     {
-        await BeginChangeAsync(kind, value, options: "");
+        await PrepareAsync(kind, value);
+        var planned = await ListPlannedAsync(kind, value);
+        var known = Cluster.History.Select(container => container.Id).ToHashSet();
+
+        await SendAsync(kind, value, options: "");
         await SettleAsync();
+
+        var started = Cluster.History.Where(container => !known.Contains(container.Id));
+        Assert.Equal(planned.Order(), started.Select(container => container.Service).Distinct().Order());
     }
 
     /// <summary>Makes one change, and returns while its release waits for the health check.</summary>
     public async Task LeaveWaitingAsync(string kind, string value)
     {
-        await BeginChangeAsync(kind, $"{value}{Slow}", "--detach");
+        await PrepareAsync(kind, value + Slow);
+        await SendAsync(kind, value + Slow, "--detach");
         await Cluster.AdvanceUntilAsync(() => Cluster.RunningContainers("shop_web").Count == 2);
     }
 
@@ -72,30 +83,52 @@ internal sealed class ChangedShop(FollowedShop shop, bool followsGit, string set
 
     public ValueTask DisposeAsync() => shop.DisposeAsync();
 
-    private async Task BeginChangeAsync(string kind, string value, string options)
+    private static ApiRequest<StackChangeResponse> SubmitForm(string schedule) =>
+        StackApi.Edit.Bind("shop", new StackEditRequest("db", BackupSchedule: schedule));
+
+    private async Task PrepareAsync(string kind, string value)
     {
-        switch (kind)
-        {
-            case Files:
-                await WriteFilesAsync(value);
-                await Cluster.TryRunAsync($"{(followsGit ? "source sync" : "deploy")} shop --yes {options}");
-                break;
-            case Secret:
-                Cluster.Client.Input = value;
-                await Cluster.TryRunAsync($"secret set token -p shop {options}");
-                break;
-            case Image:
-                PushImage(value);
-                await Cluster.TryRunAsync($"stack redeploy shop {options}");
-                break;
-            case Form:
-                await Cluster.CallAsync(StackApi.Edit.Bind("shop", new StackEditRequest("db", BackupSchedule: value)));
-                break;
-            default:
-                await Cluster.TryRunAsync($"env set -p shop {kind}={value} --yes {options}");
-                break;
-        }
+        if (kind == Files)
+            await WriteFilesAsync(value);
+        else if (kind == Image)
+            PushImage(value);
+        else if (kind == Secret)
+            Cluster.Client.Input = value;
     }
+
+    private string FormatCommand(string kind, string value) =>
+        kind switch
+        {
+            Files => $"{(followsGit ? "source sync" : "deploy")} shop --yes",
+            Secret => "secret set token -p shop",
+            Image => "stack redeploy shop",
+            _ => $"env set -p shop {kind}={value} --yes",
+        };
+
+    private Task SendAsync(string kind, string value, string options) =>
+        kind == Form
+            ? Cluster.CallAsync(SubmitForm(value))
+            : Cluster.TryRunAsync($"{FormatCommand(kind, value)} {options}");
+
+    /// <returns>The services that a dry run says will get new containers; none if it is refused.</returns>
+    private async Task<IEnumerable<string>> ListPlannedAsync(string kind, string value)
+    {
+        if (kind == Form)
+            return ListStarting((await Cluster.CallAsync(SubmitForm(value).AsDryRun())).Plan);
+        var dryRun = $"{FormatCommand(kind, value)} --dry-run";
+        if (kind == Secret)
+            return (await Cluster.RunAsync(dryRun))
+                .Out.Split('\n')
+                .Where(line => line.StartsWith("Would replace", StringComparison.Ordinal))
+                .Select(line => line.Split(' ')[^1].TrimEnd('.'));
+        var isRefused = kind == Image && Cluster.Nodes[0].State!.FindStack("shop")!.IsStopped;
+        return isRefused ? [] : ListStarting((await Cluster.GetAsync<StackChangeResponse>(dryRun)).Plan);
+    }
+
+    private static IEnumerable<string> ListStarting(StackChangePlan plan) =>
+        from service in plan.Services
+        where service.Tasks.Any(task => task.Kind is PlannedChangeType.Create or PlannedChangeType.Replace)
+        select $"shop_{service.Service}";
 
     private async Task SettleAsync()
     {
