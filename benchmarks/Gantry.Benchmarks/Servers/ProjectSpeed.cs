@@ -1,5 +1,4 @@
 using Gantry.Host.Files;
-using Gantry.SystemTests.Testing;
 using Gantry.Testing.Docker;
 
 namespace Gantry.Benchmarks.Servers;

@@ -14,9 +14,11 @@ internal static class Terminal
     public static bool Is(int descriptor) =>
         OperatingSystem.IsWindows() ? WindowsConsole.Is(descriptor) : UnixTerminal.Is(descriptor);
 
-    /// <summary>Whether the user has typed a line. It stays unread: reading would stop a process in the background.</summary>
+    /// <summary>Whether the user has typed a line. It stays unread. A process in the background gets none.</summary>
     public static bool HasTypedLine() =>
-        OperatingSystem.IsWindows() ? Console.KeyAvailable : FileDescriptorIo.HasInput(StandardInput);
+        OperatingSystem.IsWindows()
+            ? Console.KeyAvailable
+            : UnixTerminal.IsInForeground(StandardInput) && FileDescriptorIo.HasInput(StandardInput);
 
     /// <summary>Opens a standard stream. Text from and to a terminal is UTF-8; other bytes are unchanged.</summary>
     public static Stream Open(int descriptor) =>

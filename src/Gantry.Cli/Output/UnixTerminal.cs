@@ -17,6 +17,8 @@ internal static partial class UnixTerminal
 
     public static bool Is(int descriptor) => IsTerminal(descriptor) == 1;
 
+    public static bool IsInForeground(int descriptor) => GetForegroundGroup(descriptor) == GetProcessGroup();
+
     // ioctl is variadic. .NET cannot call such a function on macOS with an ARM processor.
     [UnsupportedOSPlatform("macos")]
     public static unsafe TerminalSize? GetSize(int descriptor)
@@ -69,6 +71,12 @@ internal static partial class UnixTerminal
 
     [LibraryImport("libc", EntryPoint = "isatty")]
     private static partial int IsTerminal(int descriptor);
+
+    [LibraryImport("libc", EntryPoint = "tcgetpgrp")]
+    private static partial int GetForegroundGroup(int descriptor);
+
+    [LibraryImport("libc", EntryPoint = "getpgrp")]
+    private static partial int GetProcessGroup();
 
     [LibraryImport("libc", EntryPoint = "ioctl")]
     private static unsafe partial int GetWindowSize(int descriptor, nuint request, ushort* size);

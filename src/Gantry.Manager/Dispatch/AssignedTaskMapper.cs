@@ -198,13 +198,15 @@ internal static class AssignedTaskMapper
                     HasEnded: false,
                     Observed.Health: not TaskHealth.Unhealthy
                 }
-            || service is not { IsRemoved: false, IsStopped: false }
+            || service is not { IsStopped: false }
             || IsLosingVolume(state, task)
         )
             return null;
+        var isRouted = service.GetRoutesInUse().Any(route => route.NeedsTasks());
+        if (service.IsRemoved)
+            return isRouted && state.FindStack(service.Stack) is { IsRemoved: false } ? LastReplicaDrain : null;
         if (!ServingTaskSelector.IsLastReplica(state, task))
             return service.Release.EffectiveDrain;
-        var isRouted = service.GetRoutesInUse().Any(route => route.NeedsTasks());
         return isRouted && !ServingTaskSelector.IsInStopHook(state, task) ? LastReplicaDrain : null;
     }
 

@@ -66,7 +66,13 @@ internal static class DeclaredServiceQueries
         /// </summary>
         public int? FindMainPort(Service service)
         {
-            if (service.FileSpec.FindMainPort() is { } main)
+            var routed = service.AwaitsSuccessors
+                ? service.FileSpec with
+                {
+                    Ingress = service.GetRoutesInUse(),
+                }
+                : service.FileSpec;
+            if (routed.FindMainPort() is { } main)
                 return main;
             return state.ListSidecarPorts(service) is [var first, ..] ? first : null;
         }

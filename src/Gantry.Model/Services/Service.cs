@@ -34,7 +34,7 @@ public sealed record Service(
     /// <summary>Being removed: its tasks are stopped and removed, then the record is deleted.</summary>
     public bool IsRemoved { get; init; }
 
-    /// <summary>What a release removes of it, the service or some routes, serves until the rest of the release does.</summary>
+    /// <summary>What a release removes of it, the service or some routes, serves until nothing can roll the release back.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AwaitsSuccessors { get; init; }
 

@@ -23,11 +23,9 @@ public sealed class StackRefreshTests
         await using var cluster = await StartAsync();
         var password = Read(cluster, "staging_db", "/run/secrets/password");
 
-        Assert.Contains(
-            "--accept replaced-data:staging",
-            (await cluster.RunAsync(Refresh, ExitCode.Error)).Error,
-            StringComparison.Ordinal
-        );
+        var refusal = (await cluster.RunAsync(Refresh, ExitCode.Error)).Error;
+        Assert.Contains("--accept replaced-data:staging", refusal, StringComparison.Ordinal);
+        Assert.Contains("add --copy-secrets", refusal, StringComparison.Ordinal);
         Assert.Equal("staging", Read(cluster, "staging_db", "/data/owner"));
         var refreshed = await cluster.RunAsync(Accepted);
 

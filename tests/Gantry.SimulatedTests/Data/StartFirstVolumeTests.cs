@@ -1,4 +1,3 @@
-using Gantry.Cli.Output;
 using Gantry.SimulatedTests.Simulation;
 
 namespace Gantry.SimulatedTests.Data;

@@ -1,5 +1,3 @@
-using System.Text.Json;
-using Gantry.Cli.Output;
 using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;

@@ -99,21 +99,24 @@ public sealed class VerdictTests
         Assert.Equal(!isTypedAhead, result.Error.Contains("The watch continues.", StringComparison.Ordinal));
     }
 
-    [Fact]
-    public async Task A_deploy_during_the_watch_ends_it_and_is_rolled_back_to_the_watched_version()
+    [Theory]
+    [InlineData("service restart shop_web")]
+    [InlineData("env set -p shop X=1 --yes")]
+    public async Task A_change_during_the_watch_does_not_make_the_watched_version_one_to_return_to(string command)
     {
+        const string Settings = "environment: {X: '${X:-0}'}";
         await using var cluster = await TestCluster.StartAsync();
-        await cluster.DeployAsync("shop", Compose("sim:v1"));
-        await cluster.DeployAsync("shop", Compose("sim:v2"), "--detach");
+        await cluster.DeployAsync("shop", Compose("sim:v1", Settings));
+        await cluster.DeployAsync("shop", Compose("sim:exit-1-after-8s", Settings), "--detach");
         await cluster.AdvanceUntilAsync(() => cluster.Nodes[0].State!.GetDeployments("shop").Last().IsWatched());
 
-        await cluster.DeployAsync("shop", Compose("sim:exit-1"), exitCode: ExitCode.DeploymentFailed);
+        await cluster.TryRunAsync(command);
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
 
         var state = cluster.Nodes[0].State!;
-        Assert.Equal("sim:v2", state.FindService("shop", "web")!.Container.Image);
-        Assert.Equal(
-            [DeploymentState.Succeeded, DeploymentState.Succeeded, DeploymentState.Failed],
-            state.GetDeployments("shop").Select(deployment => deployment.State)
+        Assert.Equal("sim:v1", state.FindService("shop", "web")!.Container.Image);
+        Assert.DoesNotContain(state.GetDeployments("shop"), deployment =>
+            deployment is { Service: null, ToRevision: > 1, State: DeploymentState.Succeeded }
         );
     }
 

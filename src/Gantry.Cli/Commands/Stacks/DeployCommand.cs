@@ -257,7 +257,7 @@ internal static class DeployCommand
         throw CliException.CreateUsageError(
             $"{summary} Cannot ask for confirmation without a terminal.",
             plan.Services.Any(s => s.Kind == PlannedChangeType.Remove)
-                ? "Confirm with --yes, or keep the services with --prune=false."
+                ? "Confirm with --yes, or keep the services with 'gantry deploy --prune=false'."
                 : "Confirm with --yes."
         );
     }

@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 
@@ -13,11 +14,12 @@ internal static class ExpectedTaskRules
         if (service.WantedReplicas == 0 || service.Spec.Mode.IsJob)
             return false;
         var tasks = state.GetTasks(service.Id).ToList();
-        if (!tasks.Exists(task => task.HasWorked))
+        var isSuccessor = TakesOverRoute(state, service);
+        if (!isSuccessor && !tasks.Exists(task => task.HasWorked))
             return false;
 
         var live = tasks.FindAll(task => task.IsLive);
-        if (service.Rollout is not null)
+        if (service.Rollout is not null || isSuccessor)
             return live is [] || live.Exists(task => CanRun(state, task));
 
         // After a failed update, the next round creates the task of the restored version.
@@ -27,6 +29,17 @@ internal static class ExpectedTaskRules
             && live.TrueForAll(task => task.Revision != service.Revision);
         return isRollbackDue || live.Exists(task => CanRun(state, task) && MayServeSoon(service, task));
     }
+
+    // As when a service is renamed, or that is rolled back.
+    private static bool TakesOverRoute(Snapshot state, Service service) =>
+        state.FindStack(service.Stack)?.Release is { } release
+        && release
+            .Services.Values.Where(change => change.IsRemoved)
+            .SelectMany(change => change.Previous?.Ingress ?? [])
+            .SelectMany(route => route.Claims)
+            .Intersect(service.FileSpec.Ingress.SelectMany(route => route.Claims))
+            .Any()
+        && state.GetDeployments(service.Stack).Any(deployment => deployment.State == DeploymentState.Running);
 
     private static bool CanRun(Snapshot state, ServiceTask task) =>
         !task.Observed.IsUnschedulable && (task.NodeId is null || ServingTaskSelector.IsConfirmed(state, task));

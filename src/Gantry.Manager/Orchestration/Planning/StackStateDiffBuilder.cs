@@ -77,6 +77,9 @@ internal static class StackStateDiffBuilder
     {
         if ((next ?? old) is not { } either)
             return null;
+        // An earlier release has removed it.
+        if (old is { IsRemoved: true, AwaitsSuccessors: true } && next is not { IsRemoved: false })
+            return null;
         var tasks = PlannedTaskChangeFinder.Find(before, old?.Id, after, next?.Id);
         var previous = old is { IsRemoved: false } ? old : null;
         var updated = next is { IsRemoved: false } ? next : null;

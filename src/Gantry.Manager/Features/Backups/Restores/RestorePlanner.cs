@@ -34,7 +34,7 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
         if (request.CopiesSecrets && refresh is null)
             throw ApiProblemFactory.CreateRefused("Secrets are copied only into another stack. Name it with --as.");
         var plan = Enqueue(change, selections, request with { Path = request.Path?.Trim('/') }, refresh);
-        return refresh?.FindDanger() is { } danger ? Guard(change, plan, danger, call) : plan;
+        return refresh?.FindDanger(request.CopiesSecrets) is { } danger ? Guard(change, plan, danger, call) : plan;
     }
 
     /// <inheritdoc cref="Enqueue(ChangeContext, RestoreBackupRequest, RequestContext)"/>
@@ -137,9 +137,7 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
             return null;
         if (request.CopiesSecrets)
             return secrets;
-        warnings.Add(
-            $"The data may need the generated secret {string.Join(", ", secrets.Values)}, and {request.As} has another value. To copy it, add --copy-secrets. The deployers of {request.As} can then read it."
-        );
+        warnings.Add(refresh.DescribeUncopied(secrets.Values));
         return null;
     }
 

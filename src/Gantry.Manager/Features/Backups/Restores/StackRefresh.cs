@@ -13,6 +13,8 @@ namespace Gantry.Manager.Features.Backups.Restores;
 /// <param name="stack">The stack that gets the data. It need not exist.</param>
 internal sealed class StackRefresh(Snapshot state, DataKeyCipher cipher, string stack, List<BackupSelection> selections)
 {
+    private readonly Dictionary<string, List<string>> _generated = [];
+
     /// <returns>Null unless the request names a stack for the data.</returns>
     public static StackRefresh? Find(
         Snapshot state,
@@ -50,15 +52,22 @@ internal sealed class StackRefresh(Snapshot state, DataKeyCipher cipher, string 
     public bool NeedsStop() =>
         selections.CountBy(selection => selection.Backup.GetPlanId().Target).Any(service => service.Value > 1);
 
-    public Danger? FindDanger()
+    public string DescribeUncopied(IEnumerable<string> secrets) =>
+        $"The data may need the generated secret {string.Join(", ", secrets)}, and {stack} has another value. To copy it, add --copy-secrets. The deployers of {stack} can then read it.";
+
+    public Danger? FindDanger(bool copiesSecrets)
     {
+        var uncopied = copiesSecrets
+            ? []
+            : selections.SelectMany(selection => FindSecrets(selection).Values).Distinct().ToList();
+        var advice = uncopied.Count > 0 ? $" {DescribeUncopied(uncopied)}" : "";
         var volumes = string.Join(", ", selections.SelectMany(selection => selection.Targets).Where(Replaces));
         return volumes == ""
             ? null
             : Danger.Create(
                 Danger.ReplacedData,
                 stack,
-                $"Stack {stack} would get the data of {selections[0].Backup.Stack} in place of its own, in {volumes}. Its own is kept as a copy."
+                $"Stack {stack} would get the data of {selections[0].Backup.Stack} in place of its own, in {volumes}. Its own is kept as a copy.{advice}"
             );
     }
 
@@ -80,7 +89,14 @@ internal sealed class StackRefresh(Snapshot state, DataKeyCipher cipher, string 
         ).ToDictionary();
     }
 
-    private IEnumerable<string> ListGenerated(string origin) =>
+    private List<string> ListGenerated(string origin)
+    {
+        if (!_generated.TryGetValue(origin, out var names))
+            _generated[origin] = names = [.. ParseGenerated(origin)];
+        return names;
+    }
+
+    private IEnumerable<string> ParseGenerated(string origin) =>
         state.FindRunningRevision(origin) is { } revision
         && UploadedComposeReader.Read(origin, cipher.OpenBundle(revision)) is ComposeReadOutcome.ParsedCompose files
             ? files.Stack.Secrets.Where(secret => secret.GeneratedLength is not null).Select(secret => secret.Name)

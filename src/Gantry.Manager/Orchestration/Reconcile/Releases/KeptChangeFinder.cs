@@ -25,7 +25,8 @@ internal static class KeptChangeFinder
         {
             if (
                 release.Services.GetValueOrDefault(service.Name) is { IsRemoved: false } change
-                && FindReasonToKeep(state, service, change, release.StartedAt) is { } reason
+                && FindReasonToKeep(state, service, FindRenamed(release, service) ?? change, release.StartedAt)
+                    is { } reason
             )
             {
                 retained[service.Name] = reason;
@@ -68,6 +69,16 @@ internal static class KeptChangeFinder
                 && !PreDeployJob.Matches(spec)
             select new KeptChange(change.Key) { IsRemoved = change.Value.IsRemoved, Reason = change.Value.KeptBecause },
         ];
+
+    /// <summary>Returns the removed service whose storage an added one has taken over; null if there is none.</summary>
+    private static ReleasedService? FindRenamed(StackRelease release, Service service) =>
+        release.Services[service.Name].Previous is null
+            ? release.Services.Values.FirstOrDefault(change =>
+                change is { IsRemoved: true, Previous.Container: var old }
+                && WritableStorage.GetAll(old).Any()
+                && WritableStorage.GetAll(old).ToHashSet().SetEquals(WritableStorage.GetAll(service.Container))
+            )
+            : null;
 
     private static string? FindReasonToKeep(
         Snapshot state,

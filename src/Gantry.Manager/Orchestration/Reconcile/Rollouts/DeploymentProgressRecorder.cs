@@ -34,12 +34,13 @@ internal static class DeploymentProgressRecorder
         {
             if (!IsTakenOver(deployment, deployments))
                 Follow(context, deployment);
-            else if (deployment.LiveAt is not null)
-                Finish(context, deployment, DeploymentState.Succeeded, reason: null);
             else
                 Finish(
                     context,
-                    deployment,
+                    deployment with
+                    {
+                        LiveAt = null,
+                    },
                     DeploymentState.Superseded,
                     $"Superseded by deployment {newest?.Id.Value.Shown}."
                 );
@@ -111,20 +112,14 @@ internal static class DeploymentProgressRecorder
         var services = GetServices(state, deployment);
         var release = DeploymentRelease.Find(state, deployment);
         var progress = services
-            .Where(s => s is not { IsRemoved: true, AwaitsSuccessors: true })
+            .Where(s => !s.IsRemoved || s.IsWithdrawn())
             .Select(s => DeploymentRelease.Adjust(state, release, s, GetProgress(context, s, deployment)))
             .ToList();
-        if (
-            deployment.Kind == DeploymentTrigger.Remove
-            && deployment.Service is null
-            && stack is not null
-            && services.Count == 0
-        )
+        if (deployment is { Kind: DeploymentTrigger.Remove, Service: null } && stack is not null && services.Count == 0)
             return;
         var next = deployment with
         {
             Services = progress,
-            LiveAt = null,
             AllowedActions =
             [
                 .. Enum.GetValues<RolloutAction>().Where(action => services.Any(s => context.Tx.Allows(s, action))),
@@ -132,18 +127,43 @@ internal static class DeploymentProgressRecorder
             Failures = TaskOutcomeCollector.CollectFailures(state, services, deployment),
             EngineWarnings = [.. EngineWarningCollector.Collect(state, services, deployment)],
         };
-        if (DeploymentRelease.FindFailure(state, release, next) is { } failure)
-            Finish(context, next with { FailedService = failure.Service }, DeploymentState.Failed, failure.Reason);
-        else if (release?.Failure is not null || !IsComplete(services, progress))
-            PutNews(context.Tx, deployment, next);
-        else if (services.Exists(service => DeploymentWatch.Covers(context, deployment, service)))
-            PutNews(context.Tx, deployment, next with { LiveAt = deployment.LiveAt ?? context.Now });
-        else
-            Finish(context, next with { LiveAt = deployment.LiveAt }, DeploymentState.Succeeded, reason: null);
+        Conclude(context, release, services, deployment, next);
     }
 
-    private static bool IsComplete(List<Service> services, List<ServiceDeploymentProgress> progress) =>
-        progress.TrueForAll(p => p.State == DeploymentState.Succeeded) && !services.Exists(s => s.AwaitsSuccessors);
+    private static void Conclude(
+        ReconcileContext context,
+        StackRelease? release,
+        List<Service> services,
+        Deployment before,
+        Deployment next
+    )
+    {
+        var unfinished = next
+            .Services.Where(p => p.State != DeploymentState.Succeeded)
+            .Select(p => p.Service)
+            .ToHashSet();
+        var hasSetback =
+            release?.Failure is not null || services.Exists(s => !s.IsRemoved && unfinished.Contains(s.Name));
+        if (DeploymentRelease.FindFailure(context.Tx.State, release, next) is { } failure)
+            Finish(
+                context,
+                next with
+                {
+                    FailedService = failure.Service,
+                    LiveAt = null,
+                },
+                DeploymentState.Failed,
+                failure.Reason
+            );
+        else if (hasSetback)
+            PutNews(context.Tx, before, next with { LiveAt = null });
+        else if (services.Exists(service => DeploymentWatch.Covers(context, before, service)))
+            PutNews(context.Tx, before, next with { LiveAt = before.LiveAt ?? context.Now });
+        else if (unfinished.Count > 0 || services.Exists(service => service.AwaitsSuccessors))
+            PutNews(context.Tx, before, next);
+        else
+            Finish(context, next, DeploymentState.Succeeded, reason: null);
+    }
 
     private static void PutNews(Transaction tx, Deployment before, Deployment after)
     {
@@ -565,7 +585,8 @@ internal static class DeploymentProgressRecorder
             : null;
     }
 
-    private static void Finish(ReconcileContext context, Deployment deployment, DeploymentState state, string? reason)
+    /// <summary>Ends a deployment, with the outcomes of its tasks.</summary>
+    public static void Finish(ReconcileContext context, Deployment deployment, DeploymentState state, string? reason)
     {
         var retained =
             state == DeploymentState.Failed ? DeploymentRelease.FindKeptChanges(context.Tx.State, deployment) : [];

@@ -15,6 +15,9 @@ internal static class NewRouteCheck
     {
         var state = context.Tx.State;
         var changed = state.GetServices(stack).Where(service => service.RouteChange is not null).ToList();
+        // A route goes back to the service that had it if its successor fails.
+        if (changed.Exists(service => service.AwaitsSuccessors))
+            return;
         if (changed.Count == 0 || state.FindStack(stack) is not { } stored || stored.AppliedRevision != stored.Revision)
             return;
 
@@ -23,7 +26,7 @@ internal static class NewRouteCheck
         foreach (var service in changed.TakeWhile(_ => !context.Tx.IsFull))
         {
             var servesForAnother = service.RouteChange!.Previous.Any(old => replacements.Exists(old.Covers));
-            if (unproven[service.Id].Count == 0 && !servesForAnother && !service.AwaitsSuccessors)
+            if (unproven[service.Id].Count == 0 && !servesForAnother)
                 context.Tx.Put(service with { RouteChange = null });
         }
     }

@@ -63,7 +63,7 @@ internal static class ReleasePlanner
     private static bool IsInterrupted(Snapshot state, Stack stack) =>
         stack.Release is { Failure: null, CanRollBack: true } earlier
         && state.GetDeployments(stack.Name).LastOrDefault(d => d.Service is null && d.ToRevision == earlier.Revision)
-            is { State: DeploymentState.Running or DeploymentState.Superseded, LiveAt: null };
+            is { State: DeploymentState.Running or DeploymentState.Superseded };
 
     private static bool HasSucceeded(Snapshot state, Stack stack) =>
         state

@@ -72,7 +72,6 @@ internal static class ReleaseReconciler
             .FirstOrDefault();
     }
 
-    // If the release changes nothing else, the added service stays, so that its logs can be read.
     private static IEnumerable<(Service Service, string? Reason)> FindAddedFailures(
         ReconcileContext context,
         Stack stack,
@@ -82,10 +81,8 @@ internal static class ReleaseReconciler
         from deployment in context.Tx.State.GetDeployments(stack.Name)
         where
             deployment is { Service: null, State: DeploymentState.Running } && deployment.ToRevision == release.Revision
-        where release.Services.Values.Any(change => change.Previous is not null)
         from service in services
-        where release.Services.GetValueOrDefault(service.Name) is { Previous: null }
-        where service is { FailureAction: UpdateFailureAction.Rollback, Spec.Mode.IsJob: false }
+        where DeploymentWatch.IsAddedOnTrial(release, service)
         select (service, FindStartFailure(context, service, deployment));
 
     // A change of routes alone begins no update that could fail.
@@ -106,7 +103,8 @@ internal static class ReleaseReconciler
         var tasks = SlotTasks.GetCurrentTasks(context.Tx.State, service).ToList();
         var failed = DeploymentFailures.Find(context, service, deployment, tasks).ExceedsLimit(tasks)
             ? DeploymentFailures.FindCause(tasks)
-            : RestartDecision.FindFinalFailure(context.Tx.State, service, context.Now);
+            : DeploymentWatch.FindCrash(context, service)
+                ?? RestartDecision.FindFinalFailure(context.Tx.State, service, context.Now);
         return failed is null ? null : context.DescribeFailure(failed);
     }
 
@@ -127,7 +125,7 @@ internal static class ReleaseReconciler
         state
             .GetDeployments(service.Stack)
             .Any(d =>
-                d.Service == service.Name && d.Kind != DeploymentTrigger.Scale && d.CreatedAt > release.StartedAt
+                d.Service == service.Name && DeploymentWatch.ChangesVersions(d) && d.CreatedAt > release.StartedAt
             );
 
     private static bool HasEnded(Snapshot state, Stack stack, StackRelease release) =>

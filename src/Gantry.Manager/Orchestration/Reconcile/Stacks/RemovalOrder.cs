@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Reconcile.Rollouts;
 using Gantry.Manager.State;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
@@ -8,7 +9,7 @@ using Gantry.Model.Tasks;
 namespace Gantry.Manager.Orchestration.Reconcile.Stacks;
 
 /// <summary>
-/// Keeps the services and routes that a release removes until its other services serve. A service that has something that
+/// Keeps the services and routes that a release removes until nothing can roll it back. A service that has something that
 /// these need goes first. Idempotent. See decision 0101.
 /// </summary>
 internal static class RemovalOrder
@@ -17,7 +18,7 @@ internal static class RemovalOrder
     public static void Remove(ReconcileContext context, Service service)
     {
         var removed = service with { IsRemoved = true, AwaitsSuccessors = false, UpdatedAt = context.Now };
-        if (context.IsPlan || !MustWait(context.Tx.State, removed))
+        if (context.IsPlan || !MustWait(context, removed))
         {
             context.Tx.Put(removed);
             return;
@@ -30,15 +31,15 @@ internal static class RemovalOrder
 
     public static void KeepDroppedRoutes(ReconcileContext context, Service service)
     {
-        if (!context.IsPlan && service.HasDroppedRoutes() && MustWait(context.Tx.State, service))
+        if (!context.IsPlan && service.HasDroppedRoutes() && MustWait(context, service))
             context.Tx.Put(service with { AwaitsSuccessors = true });
     }
 
-    /// <returns>The services that wait no longer.</returns>
+    /// <returns>The services whose wait has ended.</returns>
     public static List<ServiceId> EndWaits(ReconcileContext context, string stack)
     {
         List<ServiceId> ended = [];
-        foreach (var service in ListDue(context.Tx.State, stack).TakeWhile(_ => !context.Tx.IsFull))
+        foreach (var service in ListDue(context, stack).TakeWhile(_ => !context.Tx.IsFull))
         {
             context.Tx.Put(service with { AwaitsSuccessors = false });
             ended.Add(service.Id);
@@ -50,28 +51,29 @@ internal static class RemovalOrder
     /// <summary>Asks for another round if this one has ended the reason for a wait.</summary>
     public static void ScheduleEnd(ReconcileContext context, string stack)
     {
-        if (ListDue(context.Tx.State, stack).Any())
+        if (ListDue(context, stack).Any())
             context.Schedule.Schedule(stack, context.Now);
     }
 
-    private static IEnumerable<Service> ListDue(Snapshot state, string stack) =>
-        state.GetServices(stack).Where(service => service.AwaitsSuccessors && !MustWait(state, service));
+    private static IEnumerable<Service> ListDue(ReconcileContext context, string stack) =>
+        context.Tx.State.GetServices(stack).Where(service => service.AwaitsSuccessors && !MustWait(context, service));
 
-    private static bool MustWait(Snapshot state, Service service) =>
-        IsReleaseUnfinished(state, service.Stack)
-        && (!service.IsRemoved || (IsServing(state, service) && !IsInTheWay(state, service)));
+    private static bool MustWait(ReconcileContext context, Service service)
+    {
+        var state = context.Tx.State;
+        return state.FindStack(service.Stack) is { IsRemoved: false, IsStopped: false, Release.Failure: null }
+            && state.GetDeployments(service.Stack).LastOrDefault(d => d.Service is null)
+                is { State: DeploymentState.Running } deployment
+            && CanFail(context, deployment)
+            && (!service.IsRemoved || (IsServing(state, service) && !IsInTheWay(state, service)));
+    }
 
     // A deployment has no progress before its first round.
-    private static bool IsReleaseUnfinished(Snapshot state, string stack) =>
-        state.FindStack(stack) is { IsRemoved: false, IsStopped: false, Release.Failure: null }
-        && state.GetDeployments(stack).LastOrDefault(d => d.Service is null)
-            is { State: DeploymentState.Running } deployment
-        && (
-            deployment.Services.Count == 0
-            || deployment.Services.Any(progress =>
-                progress.State != DeploymentState.Succeeded
-                && state.FindService(stack, progress.Service) is { IsRemoved: false }
-            )
+    private static bool CanFail(ReconcileContext context, Deployment deployment) =>
+        deployment.Services.Count == 0
+        || deployment.Services.Any(progress =>
+            context.Tx.State.FindService(deployment.Stack, progress.Service) is { IsRemoved: false } service
+            && (progress.State != DeploymentState.Succeeded || DeploymentWatch.Covers(context, deployment, service))
         );
 
     // Nothing moves or replaces its tasks any more.

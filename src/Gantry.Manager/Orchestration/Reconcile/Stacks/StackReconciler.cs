@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Reconcile.Rollouts;
 using Gantry.Manager.Orchestration.Reconcile.Releases;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
@@ -40,6 +41,7 @@ internal static class StackReconciler
 
         if (stack.Release?.Revision != revision.Number)
         {
+            DeploymentWatch.EndIfProven(context, name);
             stack = ReleasePlanner.Begin(context.Tx.State, stack, revision, context.Now);
             context.Tx.Put(stack);
         }

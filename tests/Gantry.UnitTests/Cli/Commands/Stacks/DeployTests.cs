@@ -182,7 +182,7 @@ public sealed class DeployTests
 
         Assert.Equal((2, ""), (result.ExitCode, result.Out));
         Assert.Equal(
-            $"{FirstLine}error: This deploy removes old. Cannot ask for confirmation without a terminal.\nhint: Confirm with --yes, or keep the services with --prune=false.\n",
+            $"{FirstLine}error: This deploy removes old. Cannot ask for confirmation without a terminal.\nhint: Confirm with --yes, or keep the services with 'gantry deploy --prune=false'.\n",
             result.Error
         );
         Assert.DoesNotContain(server.Requests, r => r.Call == Put);
