@@ -34,6 +34,8 @@ internal static class DeploymentProgressRecorder
         {
             if (!IsTakenOver(deployment, deployments))
                 Follow(context, deployment);
+            else if (DeploymentWatch.IsSettled(context.Tx.State, deployment))
+                Finish(context, deployment, DeploymentState.Succeeded, reason: null);
             else
                 Finish(
                     context,
@@ -585,8 +587,7 @@ internal static class DeploymentProgressRecorder
             : null;
     }
 
-    /// <summary>Ends a deployment, with the outcomes of its tasks.</summary>
-    public static void Finish(ReconcileContext context, Deployment deployment, DeploymentState state, string? reason)
+    private static void Finish(ReconcileContext context, Deployment deployment, DeploymentState state, string? reason)
     {
         var retained =
             state == DeploymentState.Failed ? DeploymentRelease.FindKeptChanges(context.Tx.State, deployment) : [];

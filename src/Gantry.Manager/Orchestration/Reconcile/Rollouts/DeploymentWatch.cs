@@ -1,3 +1,4 @@
+using Gantry.Manager.State;
 using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
@@ -19,23 +20,18 @@ internal static class DeploymentWatch
         deployment.Kind is not (DeploymentTrigger.Restart or DeploymentTrigger.Scale);
 
     /// <summary>
-    /// Lets a deployment succeed that a new revision would supersede, if only the old tasks of a blue-green release prolong
-    /// its watch. Its version has served long enough to be returned to.
+    /// Whether a deployment counts as a success when another takes over, so that a rollback returns to its version. An early
+    /// change without new files still has that version, so the two share their result.
     /// </summary>
-    public static void EndIfProven(ReconcileContext context, string stack)
-    {
-        var state = context.Tx.State;
-        if (state.GetDeployments(stack).LastOrDefault(d => d.Service is null && d.IsWatched()) is not { } deployment)
-            return;
-        var updating = state.GetServices(stack).Where(service => service.Rollout is not null).ToList();
-        if (
-            updating.Count > 0
-            && updating.TrueForAll(service =>
-                service.Release.KeepOld > TimeSpan.Zero && deployment.LiveAt + GetPeriod(service) <= context.Now
-            )
-        )
-            DeploymentProgressRecorder.Finish(context, deployment, DeploymentState.Succeeded, reason: null);
-    }
+    public static bool IsSettled(Snapshot state, Deployment deployment) =>
+        deployment.LiveAt is { } liveAt
+        && !state
+            .GetRevisions(deployment.Stack)
+            .Any(revision =>
+                revision.IsAmendment
+                && revision.Number > deployment.ToRevision
+                && revision.CreatedAt < liveAt + RolloutReconciler.MonitorPeriod
+            );
 
     /// <summary>Whether a release adds the service, and is rolled back if that fails.</summary>
     /// <remarks>If the release changes nothing else, the service stays, so that its logs can be read.</remarks>

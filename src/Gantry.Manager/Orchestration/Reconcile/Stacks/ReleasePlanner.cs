@@ -63,7 +63,8 @@ internal static class ReleasePlanner
     private static bool IsInterrupted(Snapshot state, Stack stack) =>
         stack.Release is { Failure: null, CanRollBack: true } earlier
         && state.GetDeployments(stack.Name).LastOrDefault(d => d.Service is null && d.ToRevision == earlier.Revision)
-            is { State: DeploymentState.Running or DeploymentState.Superseded };
+            is { State: DeploymentState.Running or DeploymentState.Superseded } deployment
+        && !DeploymentWatch.IsSettled(state, deployment);
 
     private static bool HasSucceeded(Snapshot state, Stack stack) =>
         state

@@ -1,5 +1,5 @@
-using Gantry.Manager.Orchestration.Reconcile.Rollouts;
 using Gantry.Manager.Orchestration.Reconcile.Releases;
+using Gantry.Manager.Orchestration.Reconcile.Rollouts;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
@@ -41,7 +41,6 @@ internal static class StackReconciler
 
         if (stack.Release?.Revision != revision.Number)
         {
-            DeploymentWatch.EndIfProven(context, name);
             stack = ReleasePlanner.Begin(context.Tx.State, stack, revision, context.Now);
             context.Tx.Put(stack);
         }
