@@ -121,7 +121,7 @@ internal sealed partial class SteadyText
     [GeneratedRegex(@"(for|,) \d+ s\b( ago)?")]
     private static partial Regex ShortSpan();
 
-    [GeneratedRegex(@"\b(after|in) \d+(\.\d)?s\b")]
+    [GeneratedRegex(@"\b(after|in|watched for) \d+(\.\d)?s\b")]
     private static partial Regex Took();
 
     [GeneratedRegex(@"^\d+\.\ds$")]

@@ -1,5 +1,4 @@
 using Gantry.Manager.Orchestration.Reconcile.Releases;
-using Gantry.Manager.Orchestration.Reconcile.Rollouts;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
