@@ -124,8 +124,7 @@ public sealed class ReleaseStrategyTests
         );
         await cluster.DeployAsync("shop", Compose("v1", "1m"));
 
-        await cluster.DeployAsync("shop", Compose("v2", "1m"), "--detach");
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+        await cluster.DeployAsync("shop", Compose("v2", "1m"));
 
         Assert.Equal(["1 v1", "1 v2", "2 v1", "2 v2", "3 v1", "3 v2"], cluster.ListVersions());
         cluster.Stepped += AssertOnlyV2Serves;

@@ -11,7 +11,7 @@ public sealed class VerdictTests
     [InlineData("sim:exit-1-after-8s", "", "")]
     [InlineData("sim:exit-1-after-8s", "volumes: [/uploads]", "")]
     [InlineData("sim:exit-1-after-40s", "deploy: {update_config: {monitor: 1m}}", "")]
-    [InlineData("sim:exit-1-after-40s", "", "release: {strategy: blue-green, keep_old: 1m}")]
+    [InlineData("sim:exit-1-after-8s", "", "release: {strategy: blue-green, keep_old: 1m}")]
     public async Task A_version_that_crashes_after_it_went_live_fails_the_command(
         string image,
         string settings,

@@ -48,10 +48,42 @@ internal static class DeploymentProgressRecorder
                 );
         }
 
+        if (newest is { State: DeploymentState.Succeeded, FinishedAt: { } finishedAt })
+            FailLate(context, newest, finishedAt);
         foreach (
             var old in FindExpired(context, stack, deployments).Where(d => d.State != DeploymentState.Running).ToList()
         )
             context.Tx.Remove(old.Id);
+    }
+
+    /// <summary>Fails a deployment whose blue-green release has returned to the old tasks that it kept beyond the watch.</summary>
+    private static void FailLate(ReconcileContext context, Deployment deployment, DateTimeOffset finishedAt)
+    {
+        var undone = context
+            .Tx.State.GetServices(deployment.Stack)
+            .FirstOrDefault(s =>
+                (deployment.Service is null || s.Name == deployment.Service)
+                && s.Rollback is { IsRequested: false, CausedBy: null } rollback
+                && rollback.At >= finishedAt
+            );
+        if (undone is not null)
+            Finish(
+                context,
+                deployment with
+                {
+                    Services =
+                    [
+                        .. deployment.Services.Select(s =>
+                            s.Service == undone.Name ? s with { State = DeploymentState.Failed } : s
+                        ),
+                    ],
+                    LiveAt = null,
+                },
+                DeploymentState.Failed,
+                undone.Rollback!.IsReturn
+                    ? undone.Rollback.Reason
+                    : $"{undone.Rollback.Reason} {DeploymentRelease.RolledBack}"
+            );
     }
 
     private static IEnumerable<Deployment> FindExpired(

@@ -14,7 +14,7 @@ internal static class DeploymentWatch
         !context.IsPlan
         && ChangesVersions(deployment)
         && HasTasks(service)
-        && (CanBeUndone(service) || IsUnproven(context, deployment, service));
+        && ((CanBeUndone(service) && !OnlyKeepsOldTasks(context, service)) || IsUnproven(context, deployment, service));
 
     public static bool ChangesVersions(Deployment deployment) =>
         deployment.Kind is not (DeploymentTrigger.Restart or DeploymentTrigger.Scale);
@@ -65,6 +65,17 @@ internal static class DeploymentWatch
 
     private static bool HasServed(ReconcileContext context, Service service, ServiceTask task) =>
         task.InServiceSince is { } since && context.HasPassed(service.Id, service.Stack, since + GetPeriod(service));
+
+    // They may be kept for hours, for which no pipeline and no later commit should wait.
+    private static bool OnlyKeepsOldTasks(ReconcileContext context, Service service)
+    {
+        var host = service.Container.SidecarOf is { } name
+            ? context.Tx.State.FindService(service.Stack, name)
+            : service;
+        return host is { Rollout.StepReachedAt: { } switchedAt }
+            && host.Release.KeepOld > TimeSpan.Zero
+            && context.HasPassed(service.Id, service.Stack, switchedAt + GetPeriod(service));
+    }
 
     private static bool HasTasks(Service service) =>
         service.WantedReplicas > 0 || service is { Spec.Mode.IsGlobal: true, IsStopped: false, IsRemoved: false };

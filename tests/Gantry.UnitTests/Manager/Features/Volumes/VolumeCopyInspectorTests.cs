@@ -1,3 +1,4 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
@@ -198,7 +199,7 @@ public sealed class VolumeCopyInspectorTests : IAsyncLifetime
     {
         var inspector = CreateInspector(new FileComparison([], [], []), Failure);
 
-        await Assert.ThrowsAsync<ApiProblemException>(() =>
+        await Assert.ThrowsAsync<ChangeRefusedException>(() =>
             inspector.CompareFilesAsync(new(Name, new([]), new(1)), Ct)
         );
     }
