@@ -2,7 +2,6 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
-using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
