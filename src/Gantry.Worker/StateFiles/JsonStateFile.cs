@@ -17,9 +17,6 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> type
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
-    /// <summary>A deploy changes names many times in a row; only the last change needs to be written.</summary>
-    private static readonly TimeSpan DebounceDelay = TimeSpan.FromMilliseconds(250);
-
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
 
     /// <summary>A disk that hangs must not stop the work that only wants its state remembered.</summary>
@@ -36,6 +33,9 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> type
     private volatile StrongBox<long>? _writingSince;
 
     public bool CreatesFolder { private get; init; }
+
+    /// <summary>A deploy changes names many times in a row; only the last change needs to be written.</summary>
+    public TimeSpan DebounceDelay { private get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How long the current write has taken so far; zero if there is none.</summary>
     public TimeSpan WriteTime => _writingSince is { } since ? time.GetElapsedTime(since.Value) : TimeSpan.Zero;

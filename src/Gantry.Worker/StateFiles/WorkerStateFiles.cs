@@ -32,7 +32,11 @@ internal sealed class WorkerStateFiles(
         WorkerStateJsonContext.Default.IReadOnlyListPulledImage,
         time,
         log
-    );
+    )
+    {
+        // An image whose record a power cut loses is never removed.
+        DebounceDelay = TimeSpan.Zero,
+    };
 
     private readonly List<JsonStateFile<FollowedRevision>> _revisions =
     [
