@@ -67,7 +67,7 @@ public sealed class RequestReleaseTests
         Assert.Contains(
             "watching the requests",
             await RunAsync(
-                "sed -i 's/pre_deploy:/max_error_rate: 5%, watch: 8s, &/' compose.yaml; commit 7; gantry source sync shop 2>&1"
+                "sed -i 's/pre_deploy:/max_error_rate: 5%, watch: 8s, &/' compose.yaml; commit 7; gantry source sync shop --progress plain 2>&1"
             ),
             StringComparison.Ordinal
         );
