@@ -1,3 +1,4 @@
+using System.Text;
 using System.Globalization;
 using System.Security.Cryptography;
 using Gantry.Model.Api;
@@ -29,6 +30,18 @@ public abstract record ApiRequest(HttpMethod Method, string Path)
             {
                 Headers = [.. Headers, (FailoverProtocol.IdempotencyKeyHeader, RandomNumberGenerator.GetHexString(32))],
             };
+
+    /// <summary>Creates the dry run that describes this change for a person.</summary>
+    public ApiRequest<ChangeReview> AsReview() =>
+        new ApiRequest<ChangeReview>(Method, Path)
+        {
+            Body = Body,
+            Headers = [.. Headers.Where(header => header.Name != "Prefer"), ("Prefer", ChangeReview.Preference)],
+        }.AsDryRun(!OnlyReads);
+
+    /// <summary>Describes this request as the next step after a refusal.</summary>
+    public NextAction ToAction(string label) =>
+        new(label, Method.Method, Path) { Body = Body is null ? null : Encoding.UTF8.GetString(Body) };
 
     /// <param name="origin">The scheme, host and port, without a slash at the end.</param>
     /// <exception cref="InvalidOperationException">The path still has its placeholder.</exception>

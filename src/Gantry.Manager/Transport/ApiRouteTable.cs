@@ -365,7 +365,11 @@ internal sealed class ApiRouteTable(
         await WriteAsync(http, await idempotencyCache.ExecuteOnceAsync(request, async () =>
             {
                 using var lease = await writeLimiter.BeginAsync(metadata.IsExclusive, request.Aborted);
-                return await idempotencyStore.ExecuteOnceAsync(request, () => change(request));
+                var response = await idempotencyStore.ExecuteOnceAsync(request, () => change(request));
+                // A route that says nothing of its effects is not taken for harmless.
+                return request.WantsReview
+                    ? ApiResponse.FromJson(request.Review ?? ChangeReview.Disruptive(metadata.Summary))
+                    : response;
             }));
     }
 

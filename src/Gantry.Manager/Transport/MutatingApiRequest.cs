@@ -1,3 +1,4 @@
+using Gantry.Client;
 using System.Security.Cryptography;
 using System.Text;
 using Gantry.Manager.Changes;
@@ -33,8 +34,13 @@ internal record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte> Body)
     public bool IsDryRun => Http.GetQueryFlag("dryRun");
 
     /// <summary>Whether the client prefers a minimal response (RFC 7240).</summary>
-    public bool WantsMinimum =>
-        Http.Request.Headers["Prefer"].Any(p => p?.Contains("return=minimal", StringComparison.Ordinal) == true);
+    public bool WantsMinimum => Prefers("return=minimal");
+
+    /// <summary>Whether the response must be a <see cref="ChangeReview"/>.</summary>
+    public bool WantsReview => IsDryRun && Prefers(ChangeReview.Preference);
+
+    /// <summary>What the route has passed to <see cref="Announce"/>; null if nothing.</summary>
+    public ChangeReview? Review => Http.Features.Get<ChangeReview>();
 
     public Actor Actor => Caller.Actor;
 
@@ -108,6 +114,16 @@ internal record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte> Body)
             );
     }
 
+    /// <summary>Says what the change does. The client gets it if it <see cref="WantsReview"/>.</summary>
+    public void Announce(ChangeReview review) => Http.Features.Set(review);
+
+    /// <summary>Tells the client where to follow work that goes on after the response.</summary>
+    public void ReportProgressAt(ApiRequest<ChangeProgress> progress)
+    {
+        if (!IsDryRun)
+            Http.Response.Headers.Append(ChangeProgress.Header, progress.Path);
+    }
+
     public T Read<T>()
     {
         RejectMaskedValue(Body.Span);
@@ -174,6 +190,9 @@ internal record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte> Body)
                 $"If-Match '{text}' is not a valid ETag of a {subject}. Use the ETag that the server returned for the {subject}."
             );
     }
+
+    private bool Prefers(string preference) =>
+        Http.Request.Headers["Prefer"].Any(value => value?.Contains(preference, StringComparison.Ordinal) == true);
 
     private static BadHttpRequestException CreateTooLargeError() =>
         new("Too large", StatusCodes.Status413PayloadTooLarge);

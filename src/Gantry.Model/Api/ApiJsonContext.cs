@@ -27,6 +27,8 @@ namespace Gantry.Model.Api;
 )]
 [JsonSerializable(typeof(AddChannelRequest))]
 [JsonSerializable(typeof(ApiProblem))]
+[JsonSerializable(typeof(ChangeProgress))]
+[JsonSerializable(typeof(ChangeReview))]
 [JsonSerializable(typeof(AuditArchive))]
 [JsonSerializable(typeof(AuditForwarding))]
 [JsonSerializable(typeof(AuditForwardingItem))]

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.Api;
 
 /// <summary>The command that a user should run after a refusal.</summary>
@@ -5,5 +7,26 @@ namespace Gantry.Model.Api;
 /// <param name="Command">A line for a shell. Words in capitals, such as <c>URL</c>, stand for the user's own values.</param>
 public sealed record NextStep(string Text, string Command)
 {
+    /// <summary>The same step for a client without a shell; null if it has none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public NextAction? Action { get; init; }
+
     public override string ToString() => $"{Text}: {Command}";
+}
+
+/// <summary>A <see cref="NextStep"/> as a request, or as a page of the web UI.</summary>
+/// <param name="Label">The text of a button, for example <c>Start shop</c>.</param>
+/// <param name="Method">The HTTP method; null for a page.</param>
+/// <param name="Path">The path and query of the request, or the address of the page, such as <c>stacks/shop?tab=data</c>.</param>
+public sealed record NextAction(string Label, string? Method, string Path)
+{
+    /// <summary>The JSON of the request; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Body { get; init; }
+
+    /// <summary>Whether the step only removes an obstacle, so that the refused request is to be sent again after it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPreparation { get; init; }
+
+    public static NextAction ForPage(string label, string page) => new(label, Method: null, page);
 }
