@@ -32,6 +32,15 @@ public sealed class ApiException(
     /// <inheritdoc cref="ApiProblem.NextStep"/>
     public NextStep? NextStep { get; init; }
 
+    /// <inheritdoc cref="ApiProblem.MissingFiles"/>
+    public IReadOnlyList<string> MissingFiles { get; init; } = [];
+
+    /// <inheritdoc cref="ApiProblem.MissingSecrets"/>
+    public IReadOnlyList<string> MissingSecrets { get; init; } = [];
+
+    /// <summary>The message without the <see cref="NextStep"/>.</summary>
+    public string Reason { get; init; } = message;
+
     public bool IsUnanswered => status == 0;
 
     public bool NeedsLogin => status == HttpStatusCode.Unauthorized;

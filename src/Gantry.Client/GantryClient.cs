@@ -169,6 +169,9 @@ public class GantryClient(HttpClient http, TimeProvider time)
             Dangers = problem.Dangers ?? [],
             FileConflicts = problem.FileConflicts ?? [],
             NextStep = problem.NextStep,
+            MissingFiles = problem.MissingFiles ?? [],
+            MissingSecrets = problem.MissingSecrets ?? [],
+            Reason = problem.GetReason(),
         };
     }
 }

@@ -33,6 +33,14 @@ public sealed record ApiProblem(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public NextStep? NextStep { get; init; }
 
+    /// <summary>The paths in the project that a refused deploy lacks. A variable without a value asks for <c>.env</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? MissingFiles { get; init; }
+
+    /// <summary>The full names of the stored secrets that a refused deploy needs, and that have no value.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? MissingSecrets { get; init; }
+
     public ApiProblem WithNextStep(NextStep? next) =>
         next is null ? this : this with { Detail = $"{Detail} {next}", NextStep = next };
 

@@ -26,4 +26,11 @@ public sealed record CreateCredentialRequest(
     /// <summary>Whether the access key can only sign webhooks that start the poll of a git source.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPollOnly { get; init; }
+
+    /// <summary>
+    /// Lets it deploy the stacks of its <see cref="Roles"/> as they are now, with what they use of other stacks and of the nodes.
+    /// It never gets more than its user and its creator have.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AllowsCurrentUse { get; init; }
 }

@@ -35,4 +35,12 @@ public sealed record PutUserRequest(
     /// <summary>Lets the first single sign-on with the name as its verified email address become this user.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Invite { get; init; }
+
+    /// <summary>Roles to add to those that the user has.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<RoleGrant>? RolesAdd { get; init; }
+
+    /// <summary>Adds the allow rules that it takes to deploy the stacks of the roles in this request as they are now.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AllowsCurrentUse { get; init; }
 }

@@ -53,7 +53,7 @@ internal sealed class CredentialRoutes(
             StackScopedRoleAccess.None,
             LoginApi.GetCaller,
             "Returns your user name and permissions.",
-            (http, _) => Task.FromResult(UserItemMapper.ToItem(http.Caller))
+            (http, _) => Task.FromResult(UserItemMapper.ToItem(store.Current, http.Caller))
         );
         routes.MapMutation(
             LoginApi.GetWebUiAccess,

@@ -51,12 +51,15 @@ internal static class UserItemMapper
     public static CredentialReference ToReference(Credential credential) =>
         new(credential.Id, credential.User, credential.Name);
 
-    public static CallerItem ToItem(Caller caller) =>
+    public static CallerItem ToItem(Snapshot state, Caller caller) =>
         new(
             caller.Name,
             ToRole(caller.Access),
             caller.Stacks.ToDictionary(s => s.Key, s => ToRole(s.Value) ?? Role.Unrecognized)
-        );
+        )
+        {
+            HasTotp = state.FindUser(caller.Name)?.TotpSecret is not null,
+        };
 
     private static Role? ToRole(AccessLevel access) =>
         access switch
