@@ -11,6 +11,10 @@ public static class NodeApi
     public static ApiRoute<NodeItem> Remove => new(HttpMethod.Delete, "/v1/nodes/{node}");
     public static ApiRoute<NodeItem> DeclareLost => new(HttpMethod.Post, "/v1/nodes/{node}/declare-lost");
     public static ApiRoute<RebootRequest, NodeOperationItem> Reboot => new(HttpMethod.Post, "/v1/nodes/{node}/reboot");
+    public static ApiRoute<ChangeProgress> GetDrainProgress => new(HttpMethod.Get, "/v1/nodes/{node}/drain-progress");
+
+    public static ApiRoute<ChangeProgress> GetRoleProgress => new(HttpMethod.Get, "/v1/nodes/{node}/role-progress");
+
     public static ApiRoute<DrainPlan> GetDrainPlan => new(HttpMethod.Get, "/v1/nodes/{node}/drain-plan");
     public static ApiRoute<ListResponse<DrainBlockingTask>> ListDrainBlockers =>
         new(HttpMethod.Get, "/v1/nodes/{node}/leaving");

@@ -12,6 +12,8 @@ public static class SourceApi
     public static ApiRoute<UpdateSourceRequest, StackChangeResponse> Update =>
         new(HttpMethod.Post, "/v1/stacks/{name}/source/update");
     public static ApiRoute<StackChangeResponse> Sync => new(HttpMethod.Post, "/v1/stacks/{name}/source/sync");
+    public static ApiRoute<ChangeProgress> GetProgress => new(HttpMethod.Get, "/v1/stacks/{name}/source/progress");
+
     public static ApiRoute<SourceItem> Poll => new(HttpMethod.Post, "/v1/stacks/{name}/source/poll");
     public static ApiRoute<SourceItem> Pause => new(HttpMethod.Post, "/v1/stacks/{name}/source/pause");
     public static ApiRoute<SourceItem> Resume => new(HttpMethod.Post, "/v1/stacks/{name}/source/resume");

@@ -16,6 +16,8 @@ public static class TaskApi
     public static ApiRoute<TaskItem> Get => new(HttpMethod.Get, "/v1/tasks/{task}");
     public static ApiRoute<RunTaskRequest, TaskItem> Run => new(HttpMethod.Post, "/v1/tasks");
     public static ApiRoute<TaskItem> Stop => new(HttpMethod.Post, "/v1/tasks/{task}/stop");
+    public static ApiRoute<ChangeProgress> GetStopProgress => new(HttpMethod.Get, "/v1/tasks/{task}/stop-progress");
+
     public static ApiRoute<TaskItem> Remove => new(HttpMethod.Delete, "/v1/tasks/{task}");
     public static ApiRoute<Explanation> Explain => new(HttpMethod.Get, "/v1/tasks/{task}/explanation");
     public static ApiRoute<LogLine> ReadLogs => new(HttpMethod.Get, "/v1/tasks/{task}/logs");

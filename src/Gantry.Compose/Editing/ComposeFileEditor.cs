@@ -1,3 +1,4 @@
+using Gantry.Compose.Mapping;
 using DiffPlex;
 using DiffPlex.Chunkers;
 using DiffPlex.Renderer;
@@ -54,6 +55,9 @@ public static class ComposeFileEditor
                     + $"Edit the file instead, and put {edit.Value} in {string.Join('.', edit.Path)}.",
             ]);
     }
+
+    /// <summary>Returns the ports in the container among which a route without a port chooses.</summary>
+    public static IReadOnlyList<int> ListPorts(ServiceSpec service) => IngressRouteMapper.GetPorts(service.Ports, service.Container);
 
     private static ComposeReadResult Read(string stack, Bundle bundle) =>
         ComposeReader.Read(stack, bundle with { Variables = BundleFileClassifier.ReadVariables(bundle).Values });

@@ -136,8 +136,8 @@ internal static class EnvironmentVariableMapper
         if (service.Scope.Bundle.Find(path) is not { } file)
         {
             if (declaration.IsRequired)
-                item.ReportError(
-                    "file_missing",
+                item.ReportMissingFile(
+                    path,
                     $"Env file {ComposeProblemCollector.Quote(path)} not found.",
                     PathNormalizer.Clean(path) == ".env"
                         ? "Create the file, or store its variables in the cluster with 'gantry env import FILE'."

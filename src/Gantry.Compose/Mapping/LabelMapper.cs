@@ -28,8 +28,8 @@ internal static class LabelMapper
                 continue;
             if (service.Scope.Bundle.Find(path) is not { } file)
             {
-                item.ReportError(
-                    "file_missing",
+                item.ReportMissingFile(
+                    path,
                     $"Label file {ComposeProblemCollector.Quote(path)} not found.",
                     "Create the file, or correct the path."
                 );

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Gantry.Compose.Mapping;
 
 /// <summary>Checks the names of stacks, services, networks and volumes.</summary>
-internal static partial class ResourceNameValidator
+public static partial class ResourceNameValidator
 {
     private const int MaxNameLength = 63;
 

@@ -57,8 +57,8 @@ internal static class SecurityOptionMapper
     {
         if (bundle.Find(path) is not { } file)
         {
-            item.ReportError(
-                "file_missing",
+            item.ReportMissingFile(
+                path,
                 $"Seccomp profile {ComposeProblemCollector.Quote(path)} not found.",
                 "Create it, or use `seccomp=unconfined` to run without one."
             );

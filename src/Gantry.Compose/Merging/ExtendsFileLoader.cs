@@ -34,8 +34,8 @@ internal sealed class ExtendsFileLoader(
                 "Download the file and use its local path."
             );
         else if (file is null)
-            reference.ReportError(
-                "file_missing",
+            reference.ReportMissingFile(
+                path,
                 $"File {ComposeProblemCollector.Quote(path)} not found (referenced in {reference.Path}).",
                 "Create the file, or correct its path in `file:`."
             );

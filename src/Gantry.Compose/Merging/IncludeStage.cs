@@ -110,8 +110,8 @@ internal sealed class IncludeStage(
             if (bundle.Find(needed.Path) is { } file)
                 files.Add(file);
             else if (needed.IsRequired)
-                item.ReportError(
-                    "file_missing",
+                item.ReportMissingFile(
+                    needed.Path,
                     $"Env file {ComposeProblemCollector.Quote(needed.Path)} not found (referenced in {item.Path}).",
                     "Create the file, or correct `env_file:`."
                 );
@@ -136,8 +136,8 @@ internal sealed class IncludeStage(
 
         if (bundle.FindCompose(path) is not { } file)
         {
-            item.ReportError(
-                "file_missing",
+            item.ReportMissingFile(
+                path,
                 $"File {ComposeProblemCollector.Quote(path)} not found (referenced in {item.Path}).",
                 "Create the file, or correct the path."
             );

@@ -15,6 +15,9 @@ public sealed record ComposeProblem(
     string? Hint = null
 )
 {
+    /// <summary>For the code <c>file_missing</c>: the path of that file in the project. Otherwise null.</summary>
+    public string? MissingFile { get; init; }
+
     /// <summary>The severity's name in messages.</summary>
     public string SeverityName =>
         Severity switch

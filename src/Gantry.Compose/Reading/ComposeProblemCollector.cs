@@ -1,3 +1,5 @@
+using Gantry.Compose.Values;
+
 namespace Gantry.Compose.Reading;
 
 /// <summary>Collects problems, so that the user sees all of them at once.</summary>
@@ -51,6 +53,9 @@ internal sealed class ComposeProblemCollector
     public void AddError(SourcePosition position, string code, string message, string? hint = null) =>
         Add(ProblemSeverity.Error, position, code, message, hint);
 
+    public void AddMissingFile(SourcePosition position, string path, string message, string hint) =>
+        Add(ProblemSeverity.Error, position, "file_missing", message, hint, PathNormalizer.Clean(path));
+
     /// <summary>Adds the problems of another file.</summary>
     public void AddErrors(IEnumerable<ComposeProblem> found)
     {
@@ -98,7 +103,7 @@ internal sealed class ComposeProblemCollector
         return $"'{string.Concat(displayText.Select(c => char.IsControl(c) || char.IsSurrogate(c) ? '?' : c))}'";
     }
 
-    private void Add(ProblemSeverity severity, SourcePosition position, string code, string message, string? hint)
+    private void Add(ProblemSeverity severity, SourcePosition position, string code, string message, string? hint, string? missingFile = null)
     {
         if (IsMuted)
             return;
@@ -110,8 +115,7 @@ internal sealed class ComposeProblemCollector
         // An error in an anchor that is used ten times is reported once.
         if (!IsFull && _seen.Add((position, message)))
             _problems.Add(
-                new ComposeProblem(severity, code, message, position.File, position.Line, position.Column, hint)
-            );
+                new ComposeProblem(severity, code, message, position.File, position.Line, position.Column, hint) { MissingFile = missingFile });
     }
 
     private static int GetFileIndex(IReadOnlyList<string> files, string file)

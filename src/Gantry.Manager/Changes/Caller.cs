@@ -1,3 +1,4 @@
+using Gantry.Model.Api;
 using System.Collections.ObjectModel;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
@@ -26,6 +27,12 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// The privileges that the caller may deploy without the role operator, each a <see cref="Privilege.Rule"/>.
     /// </summary>
     public IReadOnlyList<string> AllowRules { get; init; } = [];
+
+    /// <summary>Further rules, which allow only the use of what belongs to other stacks.</summary>
+    public IReadOnlyList<string> CrossStackRules { get; init; } = [];
+
+    /// <summary>How a refusal begins. The user of a limited credential may well have the permission.</summary>
+    public string Subject => IsLimited ? $"This token of {Name}" : Name;
 
     /// <summary>The caller's IP address; <c>local</c> for the server's socket.</summary>
     public string? Address { get; init; }
@@ -98,9 +105,8 @@ internal sealed record Caller(string Name, AccessLevel Access)
             ? new StackChangeOutcome.Forbidden(
                 IsPreview
                     ? $"A preview gets no access to the nodes themselves: {Privilege.Format(denied)}. Remove these settings in {StackPreview.FileName}."
-                    : $"{Name} has no permission to deploy stacks that need access to the nodes themselves: {Privilege.Format(denied)}. Remove these settings, or ask a user with the role operator to deploy the stack. {FormatRuleHint(denied)}"
-            )
-            : null;
+                    : $"{Subject} has no permission to deploy stacks that need access to the nodes themselves: {Privilege.Format(denied)}. Remove these settings, or ask a user with the role operator to deploy the stack. {FormatRuleHint(denied)}"
+ ) { NextStep = FindRuleStep(denied) } : null;
 
     /// <summary>
     /// Checks whether the caller may run commands in, or change, containers that have host access. A shell in such a
@@ -110,7 +116,7 @@ internal sealed record Caller(string Name, AccessLevel Access)
     public StackChangeOutcome.Forbidden? CheckPrivilegedUse(IEnumerable<Privilege> privileges) =>
         GetDeniedPrivileges(privileges) is { Count: > 0 } denied
             ? new StackChangeOutcome.Forbidden(
-                $"{Name} has no permission to use or change containers and volumes that have access to the nodes themselves: {Privilege.Format(denied)}. Ask a user with the role operator. {FormatRuleHint(denied)}"
+                $"{Subject} has no permission to use or change containers and volumes that have access to the nodes themselves: {Privilege.Format(denied)}. Ask a user with the role operator. {FormatRuleHint(denied)}"
             )
             : null;
 
@@ -120,13 +126,12 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// <param name="foreign">The result of <see cref="CrossStackReferenceFinder"/>.</param>
     /// <returns>Null if the caller has permission.</returns>
     public StackChangeOutcome.Forbidden? CheckCrossStackAccess(IEnumerable<Privilege> foreign) =>
-        Stack is not null && GetDeniedPrivileges(foreign) is { Count: > 0 } denied
+        Stack is not null && GetDeniedPrivileges(foreign.Where(privilege => !privilege.IsAllowedBy(CrossStackRules))) is { Count: > 0 } denied
             ? new StackChangeOutcome.Forbidden(
                 IsPreview
                     ? $"A preview cannot use what belongs to other stacks: {Privilege.Format(denied)}. Give it its own in {StackPreview.FileName}."
-                    : $"{Name} only has permission to change stack {Stack}, but this deploy uses resources that do not belong to it: {Privilege.Format(denied)}. Remove them, or ask a user with a role in the whole cluster to deploy the stack. {FormatRuleHint(denied)}"
-            )
-            : null;
+                    : $"{Subject} only has permission to change stack {Stack}, but this deploy uses resources that do not belong to it: {Privilege.Format(denied)}. Remove them, or ask a user with a role in the whole cluster to deploy the stack. {FormatRuleHint(denied)}"
+ ) { NextStep = FindRuleStep(denied) } : null;
 
     /// <summary>
     /// Checks whether the caller may give an image a name on the nodes: all stacks that use the name would run it.
@@ -146,12 +151,16 @@ internal sealed record Caller(string Name, AccessLevel Access)
     private List<Privilege> GetDeniedPrivileges(IEnumerable<Privilege> privileges) =>
         Access < AccessLevel.Operate ? [.. privileges.Where(p => !p.IsAllowedBy(AllowRules))] : [];
 
+    private string FormatRuleHint(List<Privilege> denied) =>
+        FindRuleStep(denied)?.ToString()
+        ?? $"An operator can allow it by running 'gantry source update' or 'gantry deploy --git' with: {FormatOptions("--allow", denied)}";
+
+    private NextStep? FindRuleStep(List<Privilege> denied) =>
+        IsRepository || IsPreview
+            ? null
+            : new("An administrator can allow it with", $"gantry user update {Name} {FormatOptions("--allow-add", denied)}");
+
     // Quote the values: they come from the caller, and an administrator will paste the hint into a shell.
-    private string FormatRuleHint(List<Privilege> denied)
-    {
-        var (advice, option) = IsRepository
-            ? ("An operator can allow it by running 'gantry source update' or 'gantry deploy --git' with:", "--allow")
-            : ($"An administrator can allow it with: gantry user update {Name}", "--allow-add");
-        return $"{advice} {string.Join(' ', denied.Select(p => $"{option} '{p.Rule.Replace("'", "'\\''", StringComparison.Ordinal)}'").Distinct())}";
-    }
+    private static string FormatOptions(string option, List<Privilege> denied) =>
+        string.Join(' ', denied.Select(p => $"{option} '{p.Rule.Replace("'", "'\\''", StringComparison.Ordinal)}'").Distinct());
 }

@@ -50,10 +50,21 @@ internal sealed class ControlOperationExecutor(
         {
             StackChangeOutcome? planned = null;
             var state = store.Current;
-            var plan = BuildPlan(tx => planned = apply(tx), call.Actor, time.GetUtcNow(), state);
+            var after = state;
+            var plan = BuildPlan(
+                context =>
+                {
+                    planned = apply(context);
+                    after = context.Tx.State;
+                    return planned;
+                },
+                call.Actor,
+                time.GetUtcNow(),
+                state
+            );
             if (plan?.Problem is { } problem)
                 (planned, plan) = (new StackChangeOutcome.Rejected($"This change would fail. {problem}"), null);
-            return new StackChangeReport(planned!, IsDryRun: true, state.Revision) { Plan = _ => plan };
+            return new StackChangeReport(planned!, IsDryRun: true, state.Revision) { Plan = _ => plan, Tried = new(state, after) };
         }
 
         var report = await RequestCommitHook.UpdateAsync(

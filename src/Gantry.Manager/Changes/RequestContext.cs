@@ -11,6 +11,9 @@ internal sealed record RequestContext(Caller Caller, bool IsDryRun = false)
     public RequestContext(Actor actor)
         : this(new Caller(actor.Name, AccessLevel.Self) { Address = actor.Address }) { }
 
+    /// <summary>Whether this is a dry run that describes the change to a person. It refuses all that the change would.</summary>
+    public bool IsReview { get; init; }
+
     /// <summary>Whether no person sees the warnings, as after a push to a repository.</summary>
     public bool IsUnattended { get; init; }
 

@@ -26,6 +26,12 @@ internal abstract record StackChangeOutcome
     /// <summary>For a refusal: one of the <see cref="NextSteps"/>, or null.</summary>
     public NextStep? NextStep { get; init; }
 
+    /// <inheritdoc cref="ApiProblem.MissingFiles"/>
+    public IReadOnlyList<string> MissingFiles { get; init; } = [];
+
+    /// <inheritdoc cref="ApiProblem.MissingSecrets"/>
+    public IReadOnlyList<string> MissingSecrets { get; init; } = [];
+
     public StackChangeOutcome WithWarnings(IReadOnlyList<WarningGroup> groups) =>
         this with
         {
@@ -62,6 +68,9 @@ internal abstract record StackChangeOutcome
 
         /// <inheritdoc cref="StackChangeResponse.BuildingCommit"/>
         public string? BuildingCommit { get; init; }
+
+        /// <summary>A sentence with a command, which follows the reason on a command line; null if there is none.</summary>
+        public string? Advice { get; init; }
     }
 
     public sealed record NotFound(string Reason) : StackChangeOutcome;

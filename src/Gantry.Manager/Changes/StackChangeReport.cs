@@ -18,6 +18,15 @@ internal sealed record StackChangeReport(StackChangeOutcome Outcome, bool IsDryR
 
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
+    /// <summary>For a dry run that has reached its transaction: the states around it. Otherwise null.</summary>
+    public TriedChange? Tried { get; init; }
+
+    /// <summary>What the review must say in addition to the plan, and its lowest risk.</summary>
+    public ChangeReview Review { get; init; } = ChangeReview.Harmless();
+
+    /// <summary>Whether the request itself names what it replaces, so that the plan is no reason to ask.</summary>
+    public bool IsRoutine { get; init; }
+
     /// <inheritdoc cref="StackChangeResponse.Diff"/>
     public string? Diff { get; init; }
 
@@ -35,6 +44,13 @@ internal sealed record StackChangeReport(StackChangeOutcome Outcome, bool IsDryR
                 _ => null,
             };
 
+    /// <summary>Adds to the <see cref="Review"/>.</summary>
+    public StackChangeReport Announce(ChangeReview review)
+    {
+        var graver = review.Risk > Review.Risk ? review : Review;
+        return this with { Review = graver with { Effects = [.. Review.Effects, .. review.Effects] } };
+    }
+
     /// <summary>Returns all warnings by kind: dangers first, then the state of the stack, then the others in their order.</summary>
     public List<WarningGroup> GroupWarnings() =>
         [
@@ -51,3 +67,6 @@ internal sealed record StackChangeReport(StackChangeOutcome Outcome, bool IsDryR
                 .OrderByDescending(group => group.Kind == WarningGroup.Dangers),
         ];
 }
+
+/// <summary>The states before and after the transaction of a dry run. No loop has acted on the second.</summary>
+internal sealed record TriedChange(Snapshot Before, Snapshot After);

@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using System.Globalization;
 using System.Net.WebSockets;
 using System.Text.Json;
@@ -77,7 +78,8 @@ internal sealed class ApiRouteTable(
 
     private static readonly (string, string) PreferHeader = (
         "Prefer",
-        "return=minimal: the plan in the response only names the stack, which saves seconds for ten thousand tasks. A dry run ignores it."
+        "return=review: a dry run returns a ChangeReview, which describes the change for a person. "
+            + "return=minimal: the plan in the response to a change of a stack only names the stack, which saves seconds for ten thousand tasks; a dry run ignores it."
     );
 
     // Caused by names, the current state, the body, or the store.
@@ -240,7 +242,8 @@ internal sealed class ApiRouteTable(
             metadata with
             {
                 Query = [.. ChangeQuery, .. metadata.Query],
-                Headers = [.. ChangeHeaders, .. metadata.Headers],
+                Headers = [.. ChangeHeaders, PreferHeader, .. metadata.Headers],
+ IsChange = true,
                 Problems = ChangeProblems,
             },
             http => HandleMutationAsync(http, route, metadata, change)
@@ -332,10 +335,15 @@ internal sealed class ApiRouteTable(
             new RouteMetadata(AccessLevel.Write, summary)
             {
                 Query = [.. query, AcceptQuery],
-                Headers = [PreferHeader, .. headers],
+                Headers = headers,
             },
             async request =>
-                ChangeResponseMapper.ToResponse(WarnIfRestoring(await change(request)), request.WantsMinimum)
+            {
+                var report = WarnIfRestoring(await change(request));
+                if (request.WantsReview)
+                    request.Announce(StackChangeReviewer.Review(report, hasStackETag: route.Path.StartsWith(StackApi.Get.Path, StringComparison.Ordinal)));
+                return ChangeResponseMapper.ToResponse(report, request.WantsMinimum);
+            }
         );
 
     private StackChangeReport WarnIfRestoring(StackChangeReport report) =>
@@ -365,7 +373,7 @@ internal sealed class ApiRouteTable(
         await WriteAsync(http, await idempotencyCache.ExecuteOnceAsync(request, async () =>
             {
                 using var lease = await writeLimiter.BeginAsync(metadata.IsExclusive, request.Aborted);
-                var response = await idempotencyStore.ExecuteOnceAsync(request, () => change(request));
+                var response = await idempotencyStore.ExecuteOnceAsync(request, () => RunAsync(request, change));
                 // A route that says nothing of its effects is not taken for harmless.
                 return request.WantsReview
                     ? ApiResponse.FromJson(request.Review ?? ChangeReview.Disruptive(metadata.Summary))
@@ -373,9 +381,22 @@ internal sealed class ApiRouteTable(
             }));
     }
 
+    // A repeated request gets the kept response, so that must have the progress too.
+    private static async Task<ApiResponse> RunAsync(
+        MutatingApiRequest request,
+        Func<MutatingApiRequest, Task<ApiResponse>> change
+    )
+    {
+        var response = await change(request);
+        var reported = request.Http.Response.Headers[ChangeProgress.Header];
+        return reported.Count == 0 ? response : response with { Progress = reported.ToString() };
+    }
+
     public static Task WriteAsync(HttpContext http, ApiResponse response)
     {
         http.Response.StatusCode = response.Status;
+        if (response.Progress is { } progress)
+            http.Response.Headers[ChangeProgress.Header] = progress;
         if (response.Body.Length == 0)
             return Task.CompletedTask;
         http.Response.ContentType = response.ContentType;

@@ -1,3 +1,5 @@
+using Gantry.Client.Routes;
+using Gantry.Client;
 using System.Diagnostics;
 using System.Text.Json;
 using Gantry.Manager.Changes;
@@ -24,7 +26,11 @@ internal static class ChangeResponseMapper
     }
 
     public static ApiProblem ToProblem(StackChangeOutcome refusal) =>
-        CreateError(refusal).Problem.WithNextStep(refusal.NextStep);
+        CreateError(refusal).Problem.WithNextStep(refusal.NextStep) with
+        {
+            MissingFiles = refusal.MissingFiles is [] ? null : refusal.MissingFiles,
+            MissingSecrets = refusal.MissingSecrets is [] ? null : refusal.MissingSecrets,
+        };
 
     /// <summary>Returns the text that the API has for a refusal, with one line for each of its problems.</summary>
     public static string Describe(StackChangeOutcome refusal)
@@ -55,11 +61,26 @@ internal static class ChangeResponseMapper
 
     private static ApiResponse ToSuccessResponse(StackChangeReport report, bool isMinimal)
     {
-        var plan = report.Plan(isMinimal) ?? throw new UnreachableException("A successful change has no plan.");
         var groups = report.GroupWarnings();
-        if (report.Outcome is StackChangeOutcome.Unchanged { Reason: { } reason })
-            groups.Add(new(WarningGroup.Status, [reason]));
-        var response = new StackChangeResponse(
+        if (report.Outcome is StackChangeOutcome.Unchanged { Reason: { } reason } unchanged)
+            groups.Add(new(WarningGroup.Status, [$"{reason} {unchanged.Advice}".TrimEnd()]));
+        var body = ToBody(report, groups, isMinimal);
+        var status = report is { DeploymentId: null, BuildingCommit: null } ? 200 : 202;
+        return ApiResponse.FromJson(body) with { Status = status, Progress = FindProgress(report, body.Plan.Stack)?.Path };
+    }
+
+    private static ApiRequest<ChangeProgress>? FindProgress(StackChangeReport report, string stack)
+    {
+        if (report is { IsDryRun: false, BuildingCommit: { } commit })
+            return SourceApi.GetProgress.Bind(stack).WithQuery("commit", commit);
+        return report.DeploymentId is { } id ? DeploymentApi.GetProgress.Bind($"{id}") : null;
+    }
+
+    /// <param name="report">Of a change that was not refused.</param>
+    public static StackChangeResponse ToBody(StackChangeReport report, List<WarningGroup> groups, bool isMinimal)
+    {
+        var plan = report.Plan(isMinimal) ?? throw new UnreachableException("A successful change has no plan.");
+        return new StackChangeResponse(
             report.DeploymentId,
             report.Revision.ToString(),
             plan,
@@ -72,10 +93,5 @@ internal static class ChangeResponseMapper
             WarningGroups = groups is [] ? null : groups,
             Dangers = report.Outcome.Dangers is [] ? null : report.Outcome.Dangers,
         };
-        var status = report is { DeploymentId: null, BuildingCommit: null } ? 200 : 202;
-        return new ApiResponse(
-            status,
-            JsonSerializer.SerializeToUtf8Bytes(response, ApiJsonContext.Default.StackChangeResponse)
-        );
     }
 }

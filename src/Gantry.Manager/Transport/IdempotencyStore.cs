@@ -40,7 +40,7 @@ internal sealed class IdempotencyStore(StateStore store, DataKeyCipher cipher, T
         var hook = new RequestCommitHook((tx, result) => AddRecord(tx, name, fingerprint, result));
         var response = await hook.RunAsync(change);
         if (hook.HasCommitted && response.Body.Length <= MaxResponseBytes)
-            _unsaved.Writer.TryWrite((name, new SavedResponse(fingerprint, response.Status, response.Body)));
+            _unsaved.Writer.TryWrite((name, new SavedResponse(fingerprint, response.Status, response.Body) { Progress = response.Progress }));
         return response;
     }
 
@@ -107,7 +107,7 @@ internal sealed class IdempotencyStore(StateStore store, DataKeyCipher cipher, T
         if (tx.IsEmpty)
             return;
         var early = CreateEarlyResponse(result);
-        var response = new SavedResponse(fingerprint, early?.Status ?? 0, early?.Body);
+        var response = new SavedResponse(fingerprint, early?.Status ?? 0, early?.Body) { Progress = early?.Progress };
         tx.Put(new IdempotencyRecord(name, time.GetUtcNow() + IdempotencyCache.Retention, Seal(response)));
     }
 
@@ -129,7 +129,6 @@ internal sealed class IdempotencyStore(StateStore store, DataKeyCipher cipher, T
             throw ApiProblemFactory.CreateAlreadyApplied();
         var saved = JsonSerializer.Deserialize(cipher.Open(record.Sealed), ApiJsonContext.Default.SavedResponse)!;
         return saved.Fingerprint == fingerprint
-            ? new ApiResponse(saved.Status, saved.Body ?? throw ApiProblemFactory.CreateAlreadyApplied())
-            : throw ApiProblemFactory.CreateKeyReused(key);
+            ? new ApiResponse(saved.Status, saved.Body ?? throw ApiProblemFactory.CreateAlreadyApplied()) { Progress = saved.Progress } : throw ApiProblemFactory.CreateKeyReused(key);
     }
 }

@@ -47,6 +47,7 @@ internal record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte> Body)
     public RequestContext Context =>
         new(Caller, IsDryRun)
         {
+            IsReview = WantsReview,
             AcceptedDangers = Http.GetQueryText(Danger.AcceptParameter)?.Split(',') ?? [],
             FileAnswers = FileAnswer.ParseList(Http.GetQueryText(FileAnswer.Parameter) ?? "")
                 ?? throw ApiProblemFactory.CreateInvalidRequest(

@@ -23,6 +23,9 @@ internal sealed record RouteMetadata(AccessLevel Access, string Summary)
     /// </summary>
     public StackScopedRoleAccess ForStacks { get; init; }
 
+    /// <summary>Whether the route has a dry run, a review and an idempotency key.</summary>
+    public bool IsChange { get; init; }
+
     /// <summary>Whether the route can respond with server-sent events on request.</summary>
     public bool CanWatch { get; init; }
 

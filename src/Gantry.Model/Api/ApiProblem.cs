@@ -41,8 +41,13 @@ public sealed record ApiProblem(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? MissingSecrets { get; init; }
 
-    public ApiProblem WithNextStep(NextStep? next) =>
-        next is null ? this : this with { Detail = $"{Detail} {next}", NextStep = next };
+    public ApiProblem WithNextStep(NextStep? next)
+    {
+        if (next is null)
+            return this;
+        var hasStep = Detail.EndsWith($" {next}", StringComparison.Ordinal);
+        return this with { Detail = hasStep ? Detail : $"{Detail} {next}", NextStep = next };
+    }
 
     /// <summary>Returns the detail without the <see cref="NextStep"/>.</summary>
     public string GetReason() =>

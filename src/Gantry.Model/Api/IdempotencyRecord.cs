@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Secrets;
 
 namespace Gantry.Model.Api;
@@ -23,4 +24,9 @@ public sealed record IdempotencyRecord(string Name, DateTimeOffset ExpiresAt, by
 /// <summary>The encrypted part of an <see cref="IdempotencyRecord"/>.</summary>
 /// <param name="Fingerprint">The hash of the request. Unencrypted, it would help to guess a password in the body.</param>
 /// <param name="Body">The JSON body; null if the response is not saved.</param>
-public sealed record SavedResponse(string Fingerprint, int Status, byte[]? Body);
+public sealed record SavedResponse(string Fingerprint, int Status, byte[]? Body)
+{
+    /// <summary>The value of the header <see cref="ChangeProgress.Header"/>; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Progress { get; init; }
+}

@@ -40,6 +40,10 @@ public sealed record Credential(
         init => field = value ?? [];
     } = [];
 
+    /// <summary>What it may deploy beyond the allow rules of its user. Null: nothing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public CredentialAllowance? Allowance { get; init; }
+
     /// <summary>Whether the access key can only sign webhooks that start the poll of a git source.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPollOnly { get; init; }

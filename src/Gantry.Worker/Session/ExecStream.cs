@@ -25,6 +25,9 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
     // reason.
     private static ReadOnlySpan<byte> RefusalStart => "OCI runtime exec failed"u8;
 
+    // Ctrl-U and Ctrl-D: a shell drops what was typed, and ends.
+    private static readonly byte[] EndOfTerminalInput = [0x15, 0x04];
+
     public async Task RunAsync(NodeCommand.Exec command, Stream stream, CancellationToken ct)
     {
         var first = await ExecFrame.ReadFromAsync(stream, ct);
@@ -246,6 +249,9 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
         }
         finally
         {
+            // The engine keeps the terminal of an exec open, so its shell would wait for ever.
+            if (process.Request is { Tty: true, Stdin: true, Attach: false } && !ct.IsCancellationRequested)
+                await WriteAsync(process.Session, EndOfTerminalInput, ct);
             await leave();
         }
     }

@@ -169,6 +169,7 @@ internal static class ManagerCommands
         var selection = await context.Api.CallAsync(request.AsDryRun(), ct);
         foreach (var warning in selection.Warnings ?? [])
             context.Printer.WriteWarning(warning);
+        await ChangeEffects.PrintIfDryRunAsync(context, request, ct);
         if (!context.IsDryRun)
             await context.Api.SendAsync(request, ct);
         return selection.Nodes;

@@ -59,7 +59,7 @@ internal static class CertificateCommands
                 {
                     Labels = LabelOption.Parse(context.GetAll(labels)),
                 };
-                var item = await context.ChangeAsync(
+                var item = await ChangeEffects.SendAsync(context, 
                     IngressApi.PutCertificate.Bind(context.Get(name), request).Expect(isNew),
                     ct
                 );

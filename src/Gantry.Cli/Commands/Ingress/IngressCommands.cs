@@ -111,7 +111,7 @@ internal static class IngressCommands
                     context.Get(services),
                     async name =>
                     {
-                        var service = await context.ChangeAsync(route.Bind(name), ct);
+                        var service = await ChangeEffects.SendAsync(context, route.Bind(name), ct);
                         context.Printer.WriteLine(
                             context.IsDryRun ? $"Would {verb} {service.FullName}." : service.FullName
                         );

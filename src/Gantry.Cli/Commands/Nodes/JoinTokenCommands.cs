@@ -61,7 +61,7 @@ internal static class JoinTokenCommands
                     && !context.IsGiven(role)
                 )
                     request = request with { Role = NodeRole.Manager };
-                var created = await context.ChangeAsync(NodeApi.CreateJoinToken.Bind(request), ct);
+                var created = await ChangeEffects.SendAsync(context, NodeApi.CreateJoinToken.Bind(request), ct);
                 if (request.Replaces is not null)
                     context.Printer.WriteWarning(
                         "Tasks wait for volumes that the new machine lacks, but not for folders that they mount by an absolute path. Restore those before it joins. Volumes that it has are used as they are, even if they come from an old image of the disk."

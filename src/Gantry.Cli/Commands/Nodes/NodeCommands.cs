@@ -41,7 +41,7 @@ internal static class NodeCommands
     )
     {
         var named = await NodeNameResolver.ResolveAsync(context, node, ct);
-        return await context.ChangeAsync(NodeApi.Update.Bind(named, request), ct);
+        return await ChangeEffects.SendAsync(context, NodeApi.Update.Bind(named, request), ct);
     }
 
     /// <param name="state">What the node is now; null for its settings.</param>

@@ -28,7 +28,7 @@ internal static class NodeRemovalCommands
                 async name =>
                 {
                     var node = await NodeNameResolver.ResolveAsync(context, name, ct);
-                    var removed = await context.ChangeAsync(
+                    var removed = await ChangeEffects.SendAsync(context, 
                         NodeApi.Remove.Bind(node).WithQuery("force", context.Get(force)),
                         ct
                     );
@@ -56,7 +56,7 @@ internal static class NodeRemovalCommands
                     async name =>
                     {
                         var node = await NodeNameResolver.ResolveAsync(context, name, ct);
-                        var lost = await context.ChangeAsync(NodeApi.DeclareLost.Bind(node), ct);
+                        var lost = await ChangeEffects.SendAsync(context, NodeApi.DeclareLost.Bind(node), ct);
                         NodeCommands.Print(context, lost, "down");
                         return ExitCode.Ok;
                     },

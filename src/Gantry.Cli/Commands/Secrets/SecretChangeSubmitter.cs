@@ -18,7 +18,7 @@ internal sealed class SecretChangeSubmitter(CommandContext context, SecretKind k
     public async Task<int> RunAsync(ApiRequest<SecretItem> change, CancellationToken ct)
     {
         _deployments.CheckOptions();
-        var item = await context.ChangeAsync(change, ct);
+        var item = await ChangeEffects.SendAsync(context, change, ct);
         PrintVersion(item);
         if (!context.IsDryRun && !context.Get(context.Common.Detach))
             return await FollowAsync(item, ct);

@@ -37,12 +37,9 @@ internal static class ProjectCommands
                     return await StackCommands.RemoveAsync(context, target.Stack, withVolumes: true, ct);
 
                 var down = StackApi.TakeDown.Bind(target.Stack);
-                if (!context.IsDryRun && !context.Get(context.Common.Yes))
-                {
-                    await context.Api.CallAsync(down.AsDryRun(), ct);
-                    if (!await ConfirmationPrompt.ConfirmAsync(context.Printer, $"Take {target.Stack} down?", ct))
-                        return ExitCode.Error;
-                }
+                var needsAnswer = !context.IsDryRun && !context.Get(context.Common.Yes);
+                if (needsAnswer && !await ChangeEffects.ConfirmAsync(context, down, $"Take {target.Stack} down?", ct))
+                    return ExitCode.Error;
 
                 return await new ChangeSubmitter(context).RunAsync(down, ct);
             });

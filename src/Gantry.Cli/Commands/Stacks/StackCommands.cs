@@ -100,23 +100,14 @@ internal static class StackCommands
         CancellationToken ct
     )
     {
-        if (!context.IsDryRun && !context.Get(context.Common.Yes))
-        {
-            var preview = await context.Api.CallAsync(
-                StackApi.Remove.Bind(stack).WithQuery("volumes", withVolumes).AsDryRun(),
-                ct
-            );
-            var question = withVolumes
-                ? $"Remove stack {stack} and the data in its volumes?"
-                : $"Remove stack {stack}?";
-            if (!await ConfirmationPrompt.ConfirmAsync(context, preview, question, ct))
-                return ExitCode.Error;
-        }
+        var remove = StackApi.Remove.Bind(stack).WithQuery("volumes", withVolumes);
+        var question = withVolumes ? $"Remove stack {stack} and the data in its volumes?" : $"Remove stack {stack}?";
+        var needsAnswer = !context.IsDryRun && !context.Get(context.Common.Yes);
+        if (needsAnswer && !await ChangeEffects.ConfirmAsync(context, remove, question, ct))
+            return ExitCode.Error;
 
-        var code = await new ChangeSubmitter(context).RunAsync(
-            StackApi.Remove.Bind(stack).WithQuery("volumes", withVolumes),
-            ct
-        );
+        var code = await new ChangeSubmitter(context).RunAsync(remove, ct);
+        await ChangeEffects.PrintIfDryRunAsync(context, remove, ct);
         if (!context.IsDryRun)
             new ProjectMemoryFile(context.Environment).Forget(context.Target, stack);
         return code;

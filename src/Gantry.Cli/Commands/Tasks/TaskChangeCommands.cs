@@ -61,7 +61,7 @@ internal static class TaskChangeCommands
                     context.Get(tasks),
                     async name =>
                     {
-                        var task = await context.ChangeAsync(route.Bind(name), ct);
+                        var task = await ChangeEffects.SendAsync(context, route.Bind(name), ct);
                         context.Printer.WriteLine(context.IsDryRun ? $"Would stop {task.Name}." : $"{task.Id}");
                         return ExitCode.Ok;
                     },

@@ -77,7 +77,7 @@ internal static class CredentialCommands
                     Labels = LabelOption.Parse(context.GetAll(labels)),
                     IsPollOnly = kind == CredentialKind.AccessKey && context.Get(pollOnly),
                 };
-                var created = await context.ChangeAsync(UserApi.CreateCredential.Bind(request), ct);
+                var created = await ChangeEffects.SendAsync(context, UserApi.CreateCredential.Bind(request), ct);
                 context.Printer.WriteLine(
                     context.IsDryRun
                         ? $"Would create {created.Credential.Name} for {created.Credential.User}, valid until {created.Credential.ExpiresAt:u}."
@@ -132,7 +132,7 @@ internal static class CredentialCommands
         List<CredentialReference> remaining = [];
         foreach (var (argument, name) in chosen.Select(c => ($"{c.Id}", c.Name)).DefaultIfEmpty((token, token)))
         {
-            var revoked = await context.ChangeAsync(UserApi.RevokeCredential.Bind(argument), ct);
+            var revoked = await ChangeEffects.SendAsync(context, UserApi.RevokeCredential.Bind(argument), ct);
             context.Printer.WriteLine(context.IsDryRun ? $"Would revoke {name}." : name);
             foreach (var stack in revoked.PausedSources ?? [])
                 context.Printer.WriteWarning(

@@ -330,7 +330,7 @@ internal static class UserCommands
             .With(name, roles, allow, ssoGroups, labels, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var item = await context.ChangeAsync(
+                var item = await ChangeEffects.SendAsync(context, 
                     UserApi
                         .PutGroup.Bind(
                             context.Get(name),
@@ -360,7 +360,7 @@ internal static class UserCommands
         PutUserRequest request,
         bool isNew,
         CancellationToken ct
-    ) => context.ChangeAsync(UserApi.Put.Bind(name, request).Expect(isNew), ct);
+    ) => ChangeEffects.SendAsync(context, UserApi.Put.Bind(name, request).Expect(isNew), ct);
 
     private static async Task<string> ReadPasswordAsync(CommandContext context, bool fromInput, CancellationToken ct)
     {

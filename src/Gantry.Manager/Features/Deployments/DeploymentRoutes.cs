@@ -1,3 +1,4 @@
+using Gantry.Model.Api;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
@@ -50,23 +51,43 @@ internal sealed class DeploymentRoutes(StateStore store, TimeProvider time, Roll
                     : ApiRouteTable.WriteAsync(http, deployment);
             }
         );
+        routes.MapRead(
+            DeploymentApi.GetProgress,
+            "Returns how far a deployment has come, for a person. It succeeds only when a failure can no longer undo it.",
+            http =>
+                DeploymentProgressMapper.ToProgress(
+                    store.Current,
+                    store.Current.ResolveDeployment(http.GetRouteText("deployment")),
+                    http.Caller,
+                    http.GetQueryFlag("aborted")
+                ),
+            ("aborted", "If true, the return to the earlier version counts as the success.")
+        );
         foreach (var (action, summary) in Actions)
+            routes.MapMutation(DeploymentApi.Control(action), new RouteMetadata(AccessLevel.Write, summary), request => ControlAsync(request, action));
+    }
+
+    private async Task<Deployment> ControlAsync(MutatingApiRequest request, RolloutAction action)
+    {
+        var id = store.Current.ResolveDeployment(request.Http.GetRouteText("deployment")).Id;
+        var (deployment, services) = await changeRollout.RunAsync(id, action, request.StackCondition, request.Context, request.Aborted);
+        request.Announce(Review(action, services));
+        if (action != RolloutAction.Pause)
+            request.ReportProgressAt(DeploymentApi.GetProgress.Bind($"{id}").WithQuery("aborted", action == RolloutAction.Abort));
+        return deployment;
+    }
+
+    private static ChangeReview Review(RolloutAction action, IReadOnlyList<string> services)
+    {
+        var names = Wording.List(services);
+        return action switch
         {
-            routes.MapMutation(
-                DeploymentApi.Control(action),
-                new RouteMetadata(AccessLevel.Write, summary),
-                async request =>
-                {
-                    var id = store.Current.ResolveDeployment(request.Http.GetRouteText("deployment")).Id;
-                    return await changeRollout.RunAsync(
-                        id,
-                        action,
-                        request.StackCondition,
-                        request.Context,
-                        request.Aborted
-                    );
-                }
-            );
-        }
+            RolloutAction.Pause => ChangeReview.Harmless($"The update of {names} pauses: no more tasks are replaced."),
+            RolloutAction.Resume => ChangeReview.Harmless($"The update of {names} goes on."),
+            RolloutAction.Promote => ChangeReview.Harmless($"The release of {names} goes on to its next step."),
+            RolloutAction.Abort or RolloutAction.Unrecognized or _ => ChangeReview.Disruptive(
+                $"The update of {names} is given up, and the earlier version replaces the new tasks."
+            ),
+        };
     }
 }

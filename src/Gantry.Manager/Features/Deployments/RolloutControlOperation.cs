@@ -13,7 +13,8 @@ namespace Gantry.Manager.Features.Deployments;
 /// </summary>
 internal sealed class RolloutControlOperation(StateStore store, TimeProvider time)
 {
-    public ValueTask<Deployment> RunAsync(
+    /// <returns>The deployment, and the full names of the services whose updates have changed.</returns>
+    public ValueTask<(Deployment Deployment, List<string> Services)> RunAsync(
         DeploymentId id,
         RolloutAction action,
         StackEtagPrecondition condition,
@@ -21,7 +22,7 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
         CancellationToken ct
     ) => store.UpdateAsync(tx => Apply(tx, id, action, condition, call.Actor, time.GetUtcNow()), call.IsDryRun, ct);
 
-    internal static Deployment Apply(
+    internal static (Deployment Deployment, List<string> Services) Apply(
         Transaction tx,
         DeploymentId id,
         RolloutAction action,
@@ -38,8 +39,7 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
             throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         if (deployment.State != DeploymentState.Running)
             throw ApiProblemFactory.CreateRefused(
-                $"Deployment {id.Value.Shown} of {deployment.Stack} has already {Format(deployment.State)}. To return to an earlier version: gantry stack rollback {deployment.Stack}"
-            );
+                $"Deployment {id.Value.Shown} of {deployment.Stack} has already {Format(deployment.State)}.").WithNextStep(NextSteps.RollBackStack(deployment.Stack));
 
         var changed = tx
             .State.GetServices(deployment.Stack)
@@ -66,7 +66,7 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
                 Service = deployment.Service,
             }
         );
-        return deployment;
+        return (deployment, changed.ConvertAll(service => service.FullName));
     }
 
     private static bool HasUpgradedItsData(Transaction tx, Service service) =>

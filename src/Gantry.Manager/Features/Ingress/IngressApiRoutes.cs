@@ -44,15 +44,9 @@ internal sealed class IngressApiRoutes(
             async request =>
             {
                 request.RejectPrecondition("A certificate");
-                return IngressItemMapper.ToItem(
-                    await storeCertificate.RunAsync(
-                        request.Http.GetRouteText("name"),
-                        request.ReadBody(),
-                        request.ExistenceCondition,
-                        request.Context,
-                        request.Aborted
-                    )
-                );
+                var stored = await storeCertificate.RunAsync(request.Http.GetRouteText("name"), request.ReadBody(), request.ExistenceCondition, request.Context, request.Aborted);
+                request.Announce(IngressReviews.ForStoredCertificate(store.Current, stored));
+                return IngressItemMapper.ToItem(stored);
             }
         );
         routes.MapMutation(
@@ -61,13 +55,9 @@ internal sealed class IngressApiRoutes(
             async request =>
             {
                 request.RejectPrecondition("A certificate");
-                return IngressItemMapper.ToItem(
-                    await removeCertificate.RunAsync(
-                        request.Http.GetRouteText("name"),
-                        request.Context,
-                        request.Aborted
-                    )
-                );
+                var removed = await removeCertificate.RunAsync(request.Http.GetRouteText("name"), request.Context, request.Aborted);
+                request.Announce(IngressReviews.ForRemovedCertificate(store.Current, removed));
+                return IngressItemMapper.ToItem(removed);
             }
         );
         foreach (var isPaused in (bool[])[true, false])
@@ -90,7 +80,8 @@ internal sealed class IngressApiRoutes(
                         request.Context,
                         request.Aborted
                     );
-                    return ServiceItemMapper.ToItem(store.Current, service);
+                    request.Announce(IngressReviews.ForPause(service));
+ return ServiceItemMapper.ToItem(store.Current, service);
                 }
             );
         }

@@ -1,3 +1,4 @@
+using Gantry.Model.Certificates;
 using Gantry.Manager.State;
 using Gantry.Model.Ingress;
 using Gantry.Model.Secrets;
@@ -20,7 +21,7 @@ internal static class IngressRouteValidator
             yield return $"The route {group.Key} is defined more than once, by {string.Join(" and ", group.Select(s => $"'{s.Service}'").Distinct())}. Keep only one of these routes.";
         foreach (var (service, route) in routes)
         {
-            foreach (var problem in ValidateTls(state, service, route))
+            foreach (var problem in ValidateTls(state, service, route).Concat(ValidateHosts(state, stack.Name, route)))
                 yield return problem;
             if (stack.Secrets.Any(s => s.Name == route.BasicAuth && s.Driver is not null))
                 yield return $"Service '{service}' uses the secret '{route.BasicAuth}' for basic_auth, but it has a driver, and plug-ins give values only to tasks. Declare it with 'file', 'environment' or 'external'.";
@@ -31,6 +32,22 @@ internal static class IngressRouteValidator
             )
                 yield return $"Service '{service}' needs the secret '{secret}' for basic_auth, which does not exist. Store it with: htpasswd -nB NAME | gantry secret set {secret}";
         }
+    }
+
+    // What a stack has been deployed with stays valid: a proxy in front may not check the name.
+    private static IEnumerable<string> ValidateHosts(Snapshot state, string stack, IngressRoute route)
+    {
+        if (route.Tls is null || state.FindCertificate(route.Tls) is not { Source: IngressCertificateSource.File, Hosts: [_, ..] } certificate)
+            return [];
+        var deployed = state
+            .GetRevisions(stack)
+            .SelectMany(revision => revision.Services)
+            .SelectMany(service => service.Ingress)
+            .Where(earlier => earlier.Tls == route.Tls)
+            .SelectMany(earlier => earlier.Hosts);
+        return from host in route.Hosts.Except(deployed)
+            where Uri.CheckHostName(host) == UriHostNameType.Dns && !StoreCertificateOperation.Covers(certificate, host)
+            select $"The certificate '{certificate.Name}' is valid for {string.Join(", ", certificate.Hosts)}, but not for {host}. Choose another one, or use tls: auto or internal.";
     }
 
     private static IEnumerable<string> ValidateTls(Snapshot state, string service, IngressRoute route)

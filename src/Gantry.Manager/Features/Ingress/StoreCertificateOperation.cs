@@ -96,7 +96,7 @@ internal sealed partial class StoreCertificateOperation(StateStore store, DataKe
             select $"The new certificate is not valid for {host}, for which {service.FullName} uses the present one. Store it under another name, or remove that host from the route first."
         ).FirstOrDefault();
 
-    private static bool Covers(StoredIngressCertificate certificate, string host) =>
+    public static bool Covers(StoredIngressCertificate certificate, string host) =>
         certificate
             .Hosts.Intersect(
                 [host, GeneratedIngressCertificateNames.GetWildcard(host)],

@@ -1,3 +1,4 @@
+using Gantry.Model.Api;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Manager.Orchestration.Volumes;
@@ -18,6 +19,12 @@ internal sealed class ManagerChanges(ChangeContext change, Func<NodeId, bool> is
     /// <summary>What the changes so far put at risk.</summary>
     public List<string> Warnings { get; } = [];
 
+    /// <summary>What the changes so far do, for their review.</summary>
+    public List<string?> Effects { get; } = [];
+
+    /// <summary>What to do about the last refusal; null if its text says it all.</summary>
+    public NextStep? NextStep { get; private set; }
+
     /// <param name="peerPort">The port on which the managers will replicate; null if it is unknown.</param>
     public string? Promote(IReadOnlyList<Node> nodes, int? peerPort)
     {
@@ -33,11 +40,22 @@ internal sealed class ManagerChanges(ChangeContext change, Func<NodeId, bool> is
             && !hasExternalEtcd
             && _state.Nodes.FirstOrDefault(n => n.IsManager && !isReachable(n.Id)) is { } dead
         )
-            return $"Manager {dead.Name} is unreachable. Start it, or demote it before you add another: gantry node demote {dead.Name}";
+            {
+            NextStep = NextSteps.DemoteNode(dead.Name);
+            return $"Manager {dead.Name} is unreachable, and must be started or demoted before you add another.";
+        }
         if (!hasExternalEtcd && FindPublisher(peerPort) is { } publisher)
             return $"Service {publisher.FullName} publishes port {peerPort}, which several managers need for replication. Publish another port, or start the nodes with another --peer-listen.";
 
-        Warnings.AddRange(DescribeStrandedServices(added, isManager: true));
+        WarnOfStrandedServices(added, isManager: true);
+        Effects.Add(
+            Wording.Describe(
+                added.ConvertAll(node => node.Name),
+                "becomes a manager, and gets all keys and secrets of the cluster",
+                "become managers, and get all keys and secrets of the cluster"
+            )
+        );
+        Effects.Add(DescribeTolerance(_state.Nodes.Count(IsMember) + added.Count));
         foreach (var node in added)
             Put(
                 ManagerMember.CreateJoining(node.Id, change.Ids, change.Now),
@@ -62,7 +80,15 @@ internal sealed class ManagerChanges(ChangeContext change, Func<NodeId, bool> is
         if (hasExternalEtcd ? dead.Count == remaining.Count : dead.Count * 2 >= remaining.Count)
             return $"The remaining managers would have no quorum, because these are unreachable: {string.Join(", ", dead)}. Start them, or demote them first.";
 
-        Warnings.AddRange(DescribeStrandedServices(nodes, isManager: false));
+        WarnOfStrandedServices(nodes, isManager: false);
+        Effects.Add(
+            Wording.Describe(
+                [.. nodes.Where(IsMember).Select(node => node.Name)],
+                "stops serving the API and the web UI. Its containers keep running",
+                "stop serving the API and the web UI. Their containers keep running"
+            )
+        );
+        Effects.Add(DescribeTolerance(remaining.Count));
         foreach (var node in nodes)
         {
             if (_state.FindMember(node.Id) is { Phase: not ManagerPhase.Leaving } member)
@@ -95,6 +121,22 @@ internal sealed class ManagerChanges(ChangeContext change, Func<NodeId, bool> is
         return null;
     }
 
+    private string DescribeTolerance(int managers)
+    {
+        var spare = hasExternalEtcd ? managers - 1 : (managers - 1) / 2;
+        return $"The cluster then has {Wording.Count(managers, "manager")}, and "
+            + (spare == 0 ? "stops accepting changes if one fails." : $"tolerates the loss of {spare}.");
+    }
+
+    private void WarnOfStrandedServices(IEnumerable<Node> nodes, bool isManager)
+    {
+        foreach (var stranded in DescribeStrandedServices(nodes, isManager))
+        {
+            Effects.Add(stranded);
+            Warnings.Add($"{stranded} Change them, or move the volume with 'gantry volume move'.");
+        }
+    }
+
     private IEnumerable<string> DescribeStrandedServices(IEnumerable<Node> nodes, bool isManager) =>
         from node in nodes
         from task in _state.GetTasksOnNode(node.Id).Where(task => task is { IsLive: true, Slot: > 0 })
@@ -106,7 +148,7 @@ internal sealed class ManagerChanges(ChangeContext change, Func<NodeId, bool> is
                     IsManager = isManager,
                 }
             )
-        select $"{task.Name} has its volume {use.Volume.Name} on {node.Name}, where its constraints then no longer let it start. Change them, or move the volume with 'gantry volume move'.";
+        select $"{task.Name} has its volume {use.Volume.Name} on {node.Name}, where its constraints then no longer let it start.";
 
     // A single manager does not listen on the port, so a deploy may have taken it.
     private Service? FindPublisher(int? tcpPort) =>

@@ -1,3 +1,4 @@
+using Gantry.Manager.Features.Nodes;
 using System.Globalization;
 using Gantry.Client;
 using Gantry.Client.Routes;
@@ -52,15 +53,18 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
             {
                 NeedsCurrentState = true,
             },
-            request =>
-                ChangeAsync(request, change =>
-                    RebootHandler.Enqueue(
-                        change,
-                        change.Tx.State.ResolveNode(request.Http.GetRouteText("node")),
-                        request.ReadBody().Force
-                    )
-                )
+            RebootAsync
         );
+    }
+
+    private async Task<NodeOperationItem> RebootAsync(MutatingApiRequest<RebootRequest> request)
+    {
+        var name = request.Http.GetRouteText("node");
+        var item = await ChangeAsync(request, change => RebootHandler.Enqueue(change, change.Tx.State.ResolveNode(name), request.ReadBody().Force));
+        if (request.WantsReview)
+            request.Announce(NodeReviews.ForReboot(store.Current, store.Current.ResolveNode(name), time.GetUtcNow()));
+        request.ReportProgressAt(OperationApi.GetProgress.Bind($"{item.Id}"));
+        return item;
     }
 
     private static NodeOperation Get(Snapshot state, HttpContext http) =>

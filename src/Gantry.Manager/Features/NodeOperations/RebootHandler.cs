@@ -57,8 +57,7 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
         ];
         if (volumes.Count > 0 && !force)
             throw ApiProblemFactory.CreateRefused(
-                $"Node {node.Name} has the data of {string.Join(", ", volumes)}, so the services that use it would be down during the reboot. Accept that with --force."
-            );
+                $"Node {node.Name} has the data of {string.Join(", ", volumes)}, so the services that use it would be down during the reboot.").WithNextStep(NextSteps.ForceReboot(node.Name));
 
         if (
             !force
@@ -66,8 +65,7 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
                 is { } waiting
         )
             throw ApiProblemFactory.CreateRefused(
-                $"A reboot of {node.Name} would stop a task that cannot be replaced now. {waiting} Repair that service first, or accept that with --force."
-            );
+                $"A reboot of {node.Name} would stop a task that cannot be replaced now. {waiting} Repair that service first if you can.").WithNextStep(NextSteps.ForceReboot(node.Name));
 
         change.RecordEvent(
             NodeOperationEventType.RebootRequested,

@@ -1,3 +1,4 @@
+using Gantry.Model.Nodes;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
@@ -47,6 +48,11 @@ internal sealed class JoinTokenRoutes(
             request.Context,
             request.Aborted
         );
+        request.Announce(
+            ChangeReview.Harmless(
+                $"The token lets {Wording.Count(token.UsesLeft, "machine")} join as {(token.Role == NodeRole.Manager ? "manager" : "worker")}, within {Wording.Count((int)(token.ExpiresAt - token.CreatedAt).TotalMinutes, "minute")}."
+            )
+        );
         return new NewJoinToken(JoinTokenItemMapper.ToItem(token, time.GetUtcNow()), text.ToString(), managers());
     }
 
@@ -54,6 +60,7 @@ internal sealed class JoinTokenRoutes(
     {
         var id = store.Current.ResolveJoinToken(request.Http.GetRouteText("joinToken")).Id;
         var token = await joinTokens.RevokeAsync(id, GetPrecondition(request), request.Context, request.Aborted);
+        request.Announce(ChangeReview.Disruptive($"No further machine can join with the token {id.Value.Shown}. Those that have joined stay."));
         return JoinTokenItemMapper.ToItem(token, time.GetUtcNow());
     }
 

@@ -15,6 +15,7 @@ internal sealed class NodeRoutes(
     StateStore store,
     ServerRuntimeStatus server,
     NodeResourceUsageCache usages,
+ TimeProvider time,
     DeclareNodeLostOperation declareNodeLost,
     RemoveNodeOperation removeNode,
     UpdateNodeSettingsOperation updateNode
@@ -36,6 +37,13 @@ internal sealed class NodeRoutes(
             http => NodeLists.CreateDrainList(store.Current.ResolveNode(http.GetRouteText("node")).Id),
             [404, 409]
         );
+        routes.MapRead(
+            AccessLevel.Operate,
+            StackScopedRoleAccess.None,
+            NodeApi.GetDrainProgress,
+            "Returns how far the drain of a node has come, for a person.",
+            (http, _) => Task.FromResult(DrainProgressMapper.ToProgress(store.Current, store.Current.ResolveNode(http.GetRouteText("node"))))
+        );
         routes.MapMutation(
             NodeApi.Update,
             new RouteMetadata(AccessLevel.Operate, "Updates a node's availability and labels."),
@@ -47,16 +55,7 @@ internal sealed class NodeRoutes(
                 AccessLevel.Operate,
                 "Marks an unreachable node as down immediately, so that its tasks are replaced on other nodes."
             ),
-            async request =>
-                ToResponse(
-                    request,
-                    await declareNodeLost.RunAsync(
-                        ResolveNodeId(request),
-                        GetPrecondition(request),
-                        request.Context,
-                        request.Aborted
-                    )
-                )
+            DeclareLostAsync
         );
         routes.MapMutation(
             NodeApi.Remove,
@@ -83,18 +82,23 @@ internal sealed class NodeRoutes(
             $"\"{NodeEtagPrecondition.GetETag(node)}\""
         );
 
-    private async Task<NodeItem> UpdateAsync(MutatingApiRequest<NodeUpdateRequest> request) =>
-        ToResponse(
-            request,
-            await updateNode.RunAsync(
-                ResolveNodeId(request),
-                request.ReadBody(),
-                GetPrecondition(request),
-                request.Context,
-                request.Aborted
-            ),
-            [.. QuorumGroup.FindPlacementWarnings(store.Current)]
-        );
+    private async Task<NodeItem> UpdateAsync(MutatingApiRequest<NodeUpdateRequest> request)
+    {
+        var (id, update) = (ResolveNodeId(request), request.ReadBody());
+        var node = await updateNode.RunAsync(id, update, GetPrecondition(request), request.Context, request.Aborted);
+        if (request.WantsReview)
+            request.Announce(NodeReviews.ForUpdate(store.Current, node, time.GetUtcNow()));
+        if (update.Availability == NodeAvailability.Drain)
+            request.ReportProgressAt(NodeApi.GetDrainProgress.Bind($"{id}"));
+        return ToResponse(request, node, [.. QuorumGroup.FindPlacementWarnings(store.Current)]);
+    }
+
+    private async Task<NodeItem> DeclareLostAsync(MutatingApiRequest request)
+    {
+        var node = await declareNodeLost.RunAsync(ResolveNodeId(request), GetPrecondition(request), request.Context, request.Aborted);
+        request.Announce(NodeReviews.ForLoss(store.Current, node));
+        return ToResponse(request, node);
+    }
 
     private async Task<NodeItem> RemoveAsync(MutatingApiRequest request)
     {
@@ -106,7 +110,9 @@ internal sealed class NodeRoutes(
             request.Context,
             request.Aborted
         );
-        return ToResponse(request, node, [.. RemoveNodeOperation.FindWarnings(before, node)]);
+        if (request.WantsReview)
+ request.Announce(NodeReviews.ForRemoval(before, node));
+ return ToResponse(request, node, [.. RemoveNodeOperation.FindWarnings(before, node)]);
     }
 
     private NodeId? FindCurrentNode(HttpContext http) =>

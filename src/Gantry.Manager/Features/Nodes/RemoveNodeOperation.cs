@@ -42,14 +42,12 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
             throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         if (node is { IsManager: true, KeyHash: null })
             throw ApiProblemFactory.CreateRefused(
-                $"Node {node.Name} is the server's own worker and cannot be removed. To stop running tasks on it, drain it: gantry node drain {node.Name}"
-            );
+                $"Node {node.Name} is the server's own worker and cannot be removed.").WithNextStep(NextSteps.DrainNode(node.Name));
         if (tx.State.FindMember(id) is not null)
             throw ApiProblemFactory.CreateRefused(
-                $"Node {node.Name} is a manager. Demote it first: gantry node demote {node.Name}"
-            );
-        if (!force && WouldLose(tx.State, node) is { } loss)
-            throw ApiProblemFactory.CreateRefused(loss);
+                $"Node {node.Name} is a manager, which must be demoted first.").WithNextStep(NextSteps.DemoteNode(node.Name));
+        if (!force)
+ ThrowIfInUse(tx.State, node);
 
         tx.Remove(id);
         tx.Put(tx.State.Settings.Revoke(node, now));
@@ -76,25 +74,28 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
             yield return $"The containers on {node.Name} may run beside their replacements until its worker reaches a manager. Stop the worker there, and run 'gantry worker uninstall'.";
     }
 
-    /// <returns>What would be lost, and how to proceed; null when nothing would be.</returns>
-    private static string? WouldLose(Snapshot state, Node node)
+    /// <summary>Says which data the cluster loses with the node; null if none.</summary>
+    public static string? DescribeLoss(Snapshot state, Node node) => FindLoss(state, node)?.Loss;
+
+    private static void ThrowIfInUse(Snapshot state, Node node)
     {
         var tasks = state.CountReservingTasks(node.Id);
         var isIdle = tasks == 0 && (node.Availability == NodeAvailability.Drain || node.State == NodeState.Unknown);
-        if (node.State == NodeState.Down || isIdle)
-            return DescribeVolumeData(state, node);
-        var rest = DescribeVolumeData(state, node)
-            ?? "Use --force to remove it anyway; its tasks are then replaced on other nodes.";
-        return node.Availability == NodeAvailability.Drain
-            ? $"Node {node.Name} is drained but still has {(tasks == 1 ? "a task" : $"{tasks} tasks")}. Run 'gantry node drain {node.Name}' to see which tasks are left and why. {rest}"
-            : $"Node {node.Name} is not down and may still run tasks. Drain it first with 'gantry node drain {node.Name}'. {rest}";
+        var use = node.State == NodeState.Down || isIdle ? null : DescribeUse(node, tasks);
+        if (FindLoss(state, node) is var (loss, fix))
+            throw ApiProblemFactory.CreateRefused($"{use} {loss}".TrimStart()).WithNextStep(NextSteps.ForceNodeRemoval(node.Name, fix));
+        if (use is not null)
+            throw ApiProblemFactory.CreateRefused($"{use} Use --force to remove it anyway; its tasks are then replaced on other nodes.");
     }
 
-    private static string? DescribeVolumeData(Snapshot state, Node node) =>
-        FindVolumeData(state, node) is var (loss, fix) ? $"{loss} {fix}, or retry with --force."
-        : DescribeBackups(state, node) is { } backups
-            ? $"{backups} Make new ones first with 'gantry backup run STACK', or retry with --force."
-        : null;
+    private static string DescribeUse(Node node, int tasks) =>
+        node.Availability == NodeAvailability.Drain
+            ? $"Node {node.Name} is drained but still has {(tasks == 1 ? "a task" : $"{tasks} tasks")}. Run 'gantry node drain {node.Name}' to see which tasks are left and why."
+            : $"Node {node.Name} is not down and may still run tasks. Drain it first with 'gantry node drain {node.Name}'.";
+
+    private static (string Loss, string Fix)? FindLoss(Snapshot state, Node node) =>
+        FindVolumeData(state, node)
+        ?? (DescribeBackups(state, node) is { } backups ? (backups, "Make new ones first with 'gantry backup run STACK'") : null);
 
     // Without S3, backups are on the disk of the manager that led when they were made.
     private static string? DescribeBackups(Snapshot state, Node node)

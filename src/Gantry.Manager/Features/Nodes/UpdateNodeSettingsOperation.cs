@@ -35,13 +35,8 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
             throw ApiProblemFactory.CreateNotFound($"Node '{id}' no longer exists. List nodes with 'gantry node ls'.");
         if (condition.Check(node) is { } conflict)
             throw ApiProblemFactory.CreatePreconditionFailed(conflict);
-        if (
-            (
-                FindAvailabilityProblem(tx.State, node, request, now)
-                ?? NodeIdentityRules.CheckRename(tx.State, node, request.Name)
-            ) is
-            { } problem
-        )
+        CheckAvailability(tx.State, node, request, now);
+        if (NodeIdentityRules.CheckRename(tx.State, node, request.Name) is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
 
         var labels = MergeLabels(node, request);
@@ -93,31 +88,26 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
         : next.GpuSharing != node.GpuSharing ? $"set the GPU sharing of node {node.Name} to {next.GpuSharing}"
         : $"changed the labels of node {node.Name}";
 
-    private static string? FindAvailabilityProblem(
-        Snapshot state,
-        Node node,
-        NodeUpdateRequest request,
-        DateTimeOffset now
-    )
+    private static void CheckAvailability(Snapshot state, Node node, NodeUpdateRequest request, DateTimeOffset now)
     {
         if (request.Availability is NodeAvailability.Unrecognized)
-            return "The availability must be active, pause or drain.";
-
+            throw ApiProblemFactory.CreateRefused("The availability must be active, pause or drain.");
         if (request is not { Availability: NodeAvailability.Drain, Force: false })
-            return null;
+            return;
         var plan = DrainPlanBuilder.Build(state, node, now);
-        return plan.NeedsForce ? $"{plan.Outage} {DescribeRefusal(plan, node.Name)}".TrimStart() : null;
+        if (plan.NeedsForce)
+            throw ApiProblemFactory
+                .CreateRefused($"{plan.Outage} {DescribeRefusal(plan, node.Name)}".Trim())
+                .WithNextStep(NextSteps.ForceDrain(node.Name, hasVolumes: plan is { OtherObstacle: null, Volumes: [_, ..] }));
     }
 
     private static string DescribeRefusal(DrainPlan plan, string node)
     {
-        var force = $"'gantry node drain {node} --force'";
         if (plan.OtherObstacle is { } obstacle)
-            return $"{(plan.Outage is null ? $"Draining {node} would stop a task. " : "")}{obstacle} To stop it, run {force}.";
-        if (plan.Volumes.Count == 0)
-            return string.Join(' ', [.. plan.Tasks, $"To accept that, run {force}."]);
-        return $"Some services cannot run elsewhere without their data. {string.Join(' ', plan.Volumes.Select(volume => volume.Describe()))} "
-            + $"Move the volumes with 'gantry node drain {node} --move-volumes', or stop these services with {force}.";
+            return $"{(plan.Outage is null ? $"Draining {node} would stop a task. " : "")}{obstacle}";
+        return plan.Volumes.Count == 0
+            ? string.Join(' ', plan.Tasks)
+            : $"Some services cannot run elsewhere without their data. {string.Join(' ', plan.Volumes.Select(volume => volume.Describe()))}";
     }
 
     private static SortedDictionary<string, string> MergeLabels(Node node, NodeUpdateRequest request)
@@ -126,7 +116,7 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
         foreach (var name in request.LabelRemove ?? [])
             labels.Remove(name);
         foreach (var (name, value) in request.LabelAdd ?? new Dictionary<string, string>())
-            labels[name] = value;
+            labels[name.Trim()] = value.Trim();
         return labels;
     }
 }

@@ -77,6 +77,23 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher, SopsDecryp
         }
     }
 
+    /// <inheritdoc cref="Model.Api.ApiProblem.MissingFiles"/>
+    public static List<string> ListMissingFiles(StackSpec stack, Bundle bundle)
+    {
+        var secrets = GetOwnSecrets(stack).Where(secret => !secret.IsStored).Select(secret => (secret.File, secret.Environment));
+        var configs = stack
+            .Configs.Where(config => config is { External: false, Content: null } && SecretVersionSelector.IsUsed(stack, SecretKind.Config, config.Name))
+            .Select(config => (config.File, config.Environment));
+        return
+        [
+            .. secrets
+                .Concat(configs)
+                .Where(source => ReadValue(bundle, source.File, source.Environment, content: null) is (null, _))
+                .Select(source => source.File is { } file ? PathNormalizer.Clean(file) : ".env")
+                .Distinct(),
+        ];
+    }
+
     private IEnumerable<EncryptedSecretValue> Generate(StackSpec stack) =>
         from secret in GetOwnSecrets(stack)
         where secret.GeneratedLength is not null

@@ -1,3 +1,4 @@
+using Gantry.Compose.Mapping;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
@@ -70,15 +71,7 @@ internal sealed class SecretRoutes(
                 Headers = ApiRouteTable.CreationHeaders,
                 ForStacks = StackScopedRoleAccess.Any,
             },
-            async request =>
-                await setSecret.RunAsync(
-                    kind,
-                    request.Http.GetRouteText("name"),
-                    ReadUsableValue(kind, request),
-                    GetPrecondition(request),
-                    request.Context,
-                    request.Aborted
-                )
+            request => ChangeValueAsync(request, kind, name => setSecret.RunAsync(kind, name, ReadUsableValue(kind, request), GetPrecondition(request), request.Context, request.Aborted))
         );
         routes.MapMutation(
             SecretApi.Remove(kind),
@@ -96,7 +89,8 @@ internal sealed class SecretRoutes(
                     request.Context,
                     request.Aborted
                 );
-                return SecretLists.ToItem(store.Current, removed);
+                request.Announce(SecretReviews.ForRemoval(store.Current, removed));
+ return SecretLists.ToItem(store.Current, removed);
             }
         );
     }
@@ -125,15 +119,7 @@ internal sealed class SecretRoutes(
             {
                 ForStacks = StackScopedRoleAccess.Any,
             },
-            async request =>
-                await rollbackSecret.RunAsync(
-                    kind,
-                    request.Http.GetRouteText("name"),
-                    request.ReadBody().Version,
-                    GetPrecondition(request),
-                    request.Context,
-                    request.Aborted
-                )
+            request => ChangeValueAsync(request, kind, name => rollbackSecret.RunAsync(kind, name, request.ReadBody().Version, GetPrecondition(request), request.Context, request.Aborted))
         );
         routes.MapMutation(
             SecretApi.Prune(kind),
@@ -142,17 +128,29 @@ internal sealed class SecretRoutes(
                 $"Removes all old versions of a {word}, except those that a task still uses."
             ),
             async request =>
-                await pruneSecret.RunAsync(
-                    kind,
-                    request.Http.GetRouteText("name"),
-                    request.ReadBody().All,
-                    GetPrecondition(request),
-                    request.Context,
-                    request.Aborted
-                )
+            {
+                var result = await pruneSecret.RunAsync(kind, request.Http.GetRouteText("name"), request.ReadBody().All, GetPrecondition(request), request.Context, request.Aborted);
+                request.Announce(SecretReviews.ForPrune(kind, result));
+                return result;
+            }
         );
 
         string ResolveName(HttpContext http) => GetLatestVersion(store.Current, kind, http.GetRouteText("name")).Name;
+    }
+
+    private async Task<SecretItem> ChangeValueAsync(
+        MutatingApiRequest request,
+        SecretKind kind,
+        Func<string, ValueTask<SecretItem>> change
+    )
+    {
+        var name = request.Http.GetRouteText("name");
+        var before = store.Current.FindSecret(kind, name);
+        var item = await change(name);
+        request.Announce(SecretReviews.ForValue(kind, before, item));
+        foreach (var restart in item.Restarts.Where(restart => restart.DeploymentId is not null))
+            request.ReportProgressAt(DeploymentApi.GetProgress.Bind($"{restart.DeploymentId}"));
+        return item;
     }
 
     private static StoredSecretVersion GetLatestVersion(Snapshot state, SecretKind kind, string name) =>
@@ -173,13 +171,16 @@ internal sealed class SecretRoutes(
         new(request.IfMatch, request.MustBeNew);
 
     // Not in the operation, because an import takes over what already runs.
-    private static PutSecretRequest ReadUsableValue(SecretKind kind, MutatingApiRequest<PutSecretRequest> request)
+    private PutSecretRequest ReadUsableValue(SecretKind kind, MutatingApiRequest<PutSecretRequest> request)
     {
         var body = request.ReadBody();
         MutatingApiRequest.RejectMaskedValue(body.Value);
-        return
-            kind == SecretKind.Secret
-            && SecretValueChecks.Validate(request.Http.GetRouteText("name"), body.Value) is { } problem
+        var name = request.Http.GetRouteText("name");
+        if (!ResourceNameValidator.IsEngineName(name) && store.Current.FindSecret(kind, name) is null)
+            throw ApiProblemFactory.CreateRefused(
+                $"No compose file could use the name '{name}': use letters, digits, '_', '.' and '-', starting with a letter or digit."
+            );
+        return kind == SecretKind.Secret && SecretValueChecks.Validate(name, body.Value) is { } problem
             ? throw ApiProblemFactory.CreateRefused(problem)
             : body;
     }

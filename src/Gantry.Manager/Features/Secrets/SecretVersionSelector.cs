@@ -89,6 +89,15 @@ internal static class SecretVersionSelector
         }
     }
 
+    /// <summary>Lists the secrets that services need, and whose values a user must store.</summary>
+    public static List<string> ListMissingSecrets(Snapshot state, StackSpec stack) =>
+        [
+            .. from secret in stack.Secrets
+            where secret is { External: true } or { IsStored: true, GeneratedLength: null }
+            where IsUsed(stack, SecretKind.Secret, secret.Name) && state.FindSecret(SecretKind.Secret, secret.Name) is null
+            select secret.Name,
+        ];
+
     /// <summary>
     /// Whether a service or its ingress uses the secret: a build may use secrets that no container needs.
     /// </summary>

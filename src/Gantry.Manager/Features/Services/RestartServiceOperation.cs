@@ -20,9 +20,7 @@ internal sealed class RestartServiceOperation(ControlOperationExecutor executor)
         context.ChangeService(id, condition, service =>
         {
             if (service.IsStopped)
-                return new StackChangeOutcome.Rejected(
-                    $"Service '{service.FullName}' is stopped. Start it with 'gantry stack start {service.Stack}'."
-                );
+                return new StackChangeOutcome.Rejected($"Service '{service.FullName}' is stopped.") { NextStep = NextSteps.StartStack(service.Stack) };
 
             var next = context.Tx.State.WithNewContainers(service) with
             {

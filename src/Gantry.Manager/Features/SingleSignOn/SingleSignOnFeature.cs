@@ -1,3 +1,4 @@
+using Gantry.Manager.Features.Users;
 using Gantry.Client.Routes;
 using Gantry.Manager.Transport;
 using Microsoft.AspNetCore.Authentication;
@@ -36,6 +37,7 @@ internal static class SingleSignOnFeature
 
         // The keys protect only logins in progress. By default, they would be written to the home directory.
         services.AddSingleton(settings).AddDataProtection().UseEphemeralDataProtectionProvider();
+        services.AddSingleton(new IdentityProvider(settings.Issuer));
         services.AddAuthentication().AddOpenIdConnect(options => Configure(options, settings));
         return services;
     }

@@ -83,11 +83,8 @@ internal sealed class CommitDeployer(
         var queued = await executor.RunAsync(Queue, call, ct);
         if (queued.Outcome.IsRefusal)
             return queued;
-        return call.IsDryRun
-            ? plan with
-            {
-                Warnings = [$"The cluster builds {files.Images.FormatMissing()} first.", .. plan.Warnings],
-            }
+        var build = $"The cluster builds {files.Images.FormatMissing()} first.";
+        return call.IsDryRun ? plan.Announce(ChangeReview.Harmless(build)) with { Warnings = [build, .. plan.Warnings] }
             : queued with
             {
                 Plan = plan.Plan,

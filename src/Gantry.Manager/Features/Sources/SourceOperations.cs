@@ -73,6 +73,11 @@ internal sealed partial class SourceOperations(
             context => previews.Commit(context, setup, ApplySettings(context, source, previous)),
             ct
         );
+        if (previous is null)
+            report = DeployStackOperation.AnnounceReplacement(report, stack);
+        report = report
+            .Announce(ChangeReview.Harmless($"{stack} follows {source.Settings.Url}, and each new commit is deployed."))
+            .Announce(setup.Review(stack));
         return report with
         {
             Warnings = [.. GitSettingsChanges.Describe(before, source.Settings), .. setup.Warnings, .. report.Warnings],
@@ -119,7 +124,7 @@ internal sealed partial class SourceOperations(
             hasNewSelection && !previous.IsPaused && state.FindStack(stack) is { IsStopped: false }
                 ? await DeployAsync(source, condition, call, Prepare, ct)
                 : await SaveAsync(source, condition, call, Prepare, ct);
-        return report with { Warnings = [.. setup.Warnings, .. report.Warnings] };
+        return report.Announce(setup.Review(stack)) with { Warnings = [.. setup.Warnings, .. report.Warnings] };
 
         GitSource? Prepare(ChangeContext context)
         {
@@ -130,7 +135,7 @@ internal sealed partial class SourceOperations(
 
     /// <summary>Deploys the newest commit, even if it was tried before, or the source is paused.</summary>
     /// <param name="rebuilds">Builds its images again, even if their contexts are unchanged.</param>
-    public ValueTask<StackChangeReport> SyncAsync(
+    public async ValueTask<StackChangeReport> SyncAsync(
         string stack,
         bool rebuilds,
         StackEtagPrecondition condition,
@@ -139,20 +144,15 @@ internal sealed partial class SourceOperations(
     )
     {
         var source = Get(store.Current, stack);
-        return DeployAsync(
-            source,
-            condition,
-            call,
-            context =>
-                context.Tx.State.FindByName<GitSource>(stack) is { } current && current.UpdatedAt == source.UpdatedAt
+        var report = await DeployAsync(
+ source, condition, call, context => context.Tx.State.FindByName<GitSource>(stack) is { } current && current.UpdatedAt == source.UpdatedAt
                     ? current with
                     {
                         UpdatedAt = context.Now,
                     }
                     : null,
-            ct,
-            rebuilds
-        );
+            ct, rebuilds);
+ return report with { IsRoutine = true };
     }
 
     public ValueTask<GitSource> WakeAsync(string stack, RequestContext call, CancellationToken ct) =>
@@ -357,8 +357,10 @@ internal sealed partial class SourceOperations(
                 context.Tx.Put(next.ApplyAtNextPoll(hasNewSelection));
                 return new StackChangeOutcome.Unchanged(
                     stack,
-                    $"The settings apply to the next poll of {stack}{(next.IsPaused ? $", after 'gantry source resume {stack}'" : "")}."
-                );
+                    $"The settings apply to the next poll of {stack}{(next.IsPaused ? ", which is paused" : "")}.")
+                {
+                    Advice = next.IsPaused ? $"Resume it with 'gantry source resume {stack}'." : null,
+                };
             },
             call,
             ct

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Http;
 using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
@@ -25,6 +26,14 @@ internal sealed class SourceRoutes(StateStore store, SourceOperations sources, S
         );
         routes.MapItem(SourceApi.Get, "Returns the git repository that a stack follows.", (http, state) =>
             (ToItem(state, SourceOperations.Get(state, http.GetRouteText("name")), http.Caller), null)
+        );
+        routes.MapRead(
+            AccessLevel.Write,
+            StackScopedRoleAccess.None,
+            SourceApi.GetProgress,
+            "Returns how far a commit has come, from its build to the end of its deployment.",
+            (http, _) => Task.FromResult(ReadProgress(http, store.Current)),
+            ("commit", "Its full hash (default: the last one that was read).")
         );
         routes.MapChange(
             SourceApi.Put,
@@ -73,31 +82,48 @@ internal sealed class SourceRoutes(StateStore store, SourceOperations sources, S
             SourceApi.Poll,
             "Starts the next poll now. Webhooks that are signed with an access key can use this path too.",
             sources.WakeAsync,
-            WebhookAuthenticator.KeyQuery
+ source => ChangeReview.Harmless($"The cluster looks for a new commit in {source.Settings.Url} now."),
+ WebhookAuthenticator.KeyQuery
         );
         Map(SourceApi.Pause, "Stops deploying new commits.", (stack, call, ct) =>
-            sources.SetPausedAsync(stack, isPaused: true, call, ct)
+            sources.SetPausedAsync(stack, isPaused: true, call, ct),
+ source => ChangeReview.Harmless($"New commits are not deployed to {source.Stack}. It keeps running.")
         );
         Map(SourceApi.Resume, "Deploys new commits again.", (stack, call, ct) =>
-            sources.SetPausedAsync(stack, isPaused: false, call, ct)
+            sources.SetPausedAsync(stack, isPaused: false, call, ct),
+ source => ChangeReview.Harmless($"New commits are deployed to {source.Stack} again.")
         );
         Map(
             SourceApi.Remove,
             "Stops following the repository, and deletes its credentials. The stack keeps running.",
-            sources.RemoveAsync
+            sources.RemoveAsync,
+            source => ChangeReview.Disruptive(
+                $"{source.Stack} no longer follows {source.Settings.Url}, and the settings and credentials for that are deleted.",
+                "Its services stay as they are."
+            )
         );
 
         void Map(
             ApiRoute<SourceItem> route,
             string summary,
             Func<string, RequestContext, CancellationToken, ValueTask<GitSource>> change,
+ Func<GitSource, ChangeReview> review,
             params (string, string)[] query
         ) => routes.MapMutation(route, new RouteMetadata(AccessLevel.Write, summary) { Query = query }, async request =>
             {
                 request.RejectPrecondition("A source");
                 var source = await change(request.Http.GetRouteText("name"), request.Context, request.Aborted);
-                return ToItem(store.Current, source, request.Caller);
+                request.Announce(review(source));
+ return ToItem(store.Current, source, request.Caller);
             });
+    }
+
+    private ChangeProgress ReadProgress(HttpContext http, Snapshot state)
+    {
+        var stack = http.GetRouteText("name");
+        var source = state.FindByName<GitSource>(stack) is { } found ? ToItem(state, found, http.Caller) : null;
+        var commit = http.GetQueryText("commit") ?? source?.Commit?.Id ?? "";
+        return CommitProgressMapper.ToProgress(state, source, commit, http.Caller);
     }
 
     private WatchableList<SourceItem> CreateList(Caller reader) =>

@@ -40,9 +40,11 @@ internal sealed partial class ChangeVariablesOperation(
             : await ChangeAsync(name, change, condition, call, ct);
         if (report.Outcome.IsRefusal)
             return report;
+        if (change.ForPreviews)
+            report = report.Announce(ReviewPreviews(state, name));
 
         var before = cipher.OpenVariables(state, change.ForPreviews ? StackPreview.GetEnvironmentName(name) : name);
-        return report with
+        return report.Announce(Review(name, change)) with
         {
             Warnings =
             [
@@ -51,6 +53,22 @@ internal sealed partial class ChangeVariablesOperation(
             ],
         };
     }
+
+    private static ChangeReview Review(string stack, ChangeVariablesRequest change)
+    {
+        var owner = change.ForPreviews ? $"the previews of {stack}" : stack;
+        string?[] effects =
+        [
+            Wording.Enumerate($"These variables of {owner} are deleted", change.Remove ?? []),
+            Wording.Enumerate($"These variables of {owner} are stored", [.. change.Set?.Keys ?? []]),
+        ];
+        return change.Remove is [_, ..] ? ChangeReview.Disruptive(effects) : ChangeReview.Harmless(effects);
+    }
+
+    private static ChangeReview ReviewPreviews(Snapshot state, string stack) =>
+        state.GetPreviews(stack).Select(preview => preview.Name).ToList() is [_, ..] previews
+            ? ChangeReview.Disruptive(Wording.Describe(previews, "is deployed again", "are deployed again"))
+            : ChangeReview.Harmless();
 
     // Their sources deploy the previews again.
     private StackChangeOutcome ChangeForPreviews(ChangeContext context, string name, ChangeVariablesRequest change)

@@ -22,5 +22,6 @@ internal abstract record ComposeReadOutcome
     ) : ComposeReadOutcome;
 
     /// <param name="Problems">The formatted problems, with file, line and column.</param>
-    public sealed record Invalid(IReadOnlyList<string> Problems) : ComposeReadOutcome;
+    /// <param name="MissingFiles">See <see cref="ApiProblem.MissingFiles"/>.</param>
+    public sealed record Invalid(IReadOnlyList<string> Problems, IReadOnlyList<string> MissingFiles) : ComposeReadOutcome;
 }

@@ -85,12 +85,12 @@ internal sealed class DeployCommitter(
     }
 
     private static StackChangeOutcome.Unchanged ReportStored(string name, bool isStopped, string builds) =>
-        new(
-            name,
-            isStopped
-                ? $"Stack {name} is stopped. Its next deploy will use the variables, but 'start' will not."
-                : $"Nothing was deployed, because the image of {builds} must be built with the new values. Run 'gantry up' in the project's folder, or 'gantry source sync {name}' for a repository."
-        );
+        isStopped
+            ? new(name, $"Stack {name} is stopped. Its next deploy will use the variables, but 'start' will not.")
+            : new(name, $"Nothing was deployed, because the image of {builds} must be built with the new values.")
+            {
+                Advice = $"Run 'gantry up' in the project's folder, or 'gantry source sync {name}' for a repository.",
+            };
 
     /// <summary>The part of <see cref="Commit"/> that all causes share.</summary>
     public StackChangeOutcome Apply(ChangeContext context, PreparedStackDeployment request)
@@ -320,7 +320,12 @@ internal sealed class DeployCommitter(
                 spec.Services.SelectMany(s => SecretTemplateChecks.ValidateService(state, cipher, s, request.Secrets))
                     .Distinct()
             );
-        return found.ToList() is { Count: > 0 } problems ? StackChangeOutcome.Rejected.FromProblems(problems) : null;
+        if (found.ToList() is not [_, ..] problems)
+            return null;
+        return StackChangeOutcome.Rejected.FromProblems(problems) with
+        {
+            MissingSecrets = SecretVersionSelector.ListMissingSecrets(state, spec),
+        };
     }
 
     private static bool HasOtherSources(ServiceSpec service, PreparedStackDeployment request) =>

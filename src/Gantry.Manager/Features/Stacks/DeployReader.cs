@@ -38,7 +38,7 @@ internal sealed class DeployReader(StateStore store, DataKeyCipher cipher, Regis
 
         var outcome = UploadedComposeReader.Read(name, request.Bundle);
         if (outcome is ComposeReadOutcome.Invalid invalid)
-            return new StackChangeOutcome.InvalidCompose(invalid.Problems);
+            return new StackChangeOutcome.InvalidCompose(invalid.Problems) { MissingFiles = invalid.MissingFiles };
         var compose = (ComposeReadOutcome.ParsedCompose)outcome;
         compose = compose with
         {

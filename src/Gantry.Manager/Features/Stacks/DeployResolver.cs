@@ -48,17 +48,10 @@ internal sealed class DeployResolver(
             return forbidden;
 
         List<string> problems = [];
-        var values = await secrets.ReadAsync(
-            stack,
-            request.Bundle with
-            {
-                Variables = compose.Variables,
-            },
-            problems,
-            ct
-        );
+        var bundle = request.Bundle with { Variables = compose.Variables };
+        var values = await secrets.ReadAsync(stack, bundle, problems, ct);
         if (problems.Count > 0)
-            return new StackChangeOutcome.InvalidCompose(problems);
+            return new StackChangeOutcome.InvalidCompose(problems) { MissingFiles = ComposeBundleSecretReader.ListMissingFiles(stack, bundle) };
         values = await WithoutReplacedSecretsAsync(deploy, values, ct);
 
         // Dry runs ask the registries too, to show what a deploy would really do.

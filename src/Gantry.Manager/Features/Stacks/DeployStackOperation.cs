@@ -29,6 +29,8 @@ internal sealed class DeployStackOperation(
     )
     {
         var report = await RunAsync(name, new DeployInput(request, new DeployCause.Upload()), condition, call, ct);
+        if (request is { KeepsFiles: false, Bundle.Selection: null })
+            report = AnnounceReplacement(report, name);
         if (request.Run is not null || executor.State.FindByName<GitSource>(name) is not { IsPaused: false } source)
             return report;
         var warning =
@@ -49,6 +51,12 @@ internal sealed class DeployStackOperation(
             return executor.Refuse(resolved.Refusal, call);
         return await CommitAsync(resolved.Value, context => committer.Commit(context, resolved.Value), ct);
     }
+
+    /// <summary>Makes the review of new files say that a stack of this name has others.</summary>
+    public static StackChangeReport AnnounceReplacement(StackChangeReport report, string name) =>
+        report.Outcome is StackChangeOutcome.DeploymentStarted && report.Tried?.Before.FindStack(name) is { IsRemoved: false }
+            ? report.Announce(ChangeReview.Disruptive($"A stack {name} exists already, and these files replace it."))
+            : report;
 
     /// <summary>Runs the steps before the transaction.</summary>
     public async Task<DeployStepResult<ResolvedDeploy>> ResolveAsync(
@@ -98,7 +106,7 @@ internal sealed class DeployStackOperation(
         // A dry run shows the choice of a volume's copy with its plan, so that a client can ask the user.
         var choices = await volumes.FindChoicesAsync(deploy.Prepared.Stack, ct);
         var messages = choices.ConvertAll(choice => choice.Message);
-        if (choices.Count > 0 && !deploy.Call.IsDryRun)
+        if (choices.Count > 0 && (!deploy.Call.IsDryRun || deploy.Call.IsReview))
             return executor.Refuse(StackChangeOutcome.Rejected.FromProblems(messages), deploy.Call);
 
         var report = await executor.RunAsync(transaction, deploy.Call, ct);

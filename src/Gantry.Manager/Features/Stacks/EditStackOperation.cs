@@ -32,6 +32,14 @@ internal sealed class EditStackOperation(
         if (FindRefusal(state, stack, call.IsDryRun) is { } refusal)
             return executor.Refuse(refusal, call);
 
+        if (edit.Domain is { Port: null } domain && state.FindService(name, edit.Service) is { } service)
+        {
+            var port = DomainPortSelector.Find(service);
+            if (port is null && call.IsReview)
+                return executor.Refuse(new StackChangeOutcome.Rejected(DomainPortSelector.DescribeUnknown(service)), call);
+            edit = edit with { Domain = domain with { Port = port is 0 ? null : port } };
+        }
+
         var result = ComposeFileEditor.Edit(name, cipher.OpenBundle(revision), edit);
         if (result is not ComposeEditResult.Edited edited)
             return executor.Refuse(
@@ -47,6 +55,10 @@ internal sealed class EditStackOperation(
             call,
             ct
         );
+        if (state.FindByName<GitSource>(name) is { } source)
+            report = report.Announce(
+                ChangeReview.Disruptive($"{name} follows {source.Settings.Url}, so these lines must be committed there.")
+            );
         return report with { Diff = edited.Diff };
     }
 

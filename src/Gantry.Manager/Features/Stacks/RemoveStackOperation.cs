@@ -10,13 +10,18 @@ namespace Gantry.Manager.Features.Stacks;
 /// <summary>Removes a stack. Its volumes are kept unless their removal is requested too.</summary>
 internal sealed class RemoveStackOperation(ControlOperationExecutor executor)
 {
-    public ValueTask<StackChangeReport> RunAsync(
+    public async ValueTask<StackChangeReport> RunAsync(
         string name,
         bool volumes,
         StackEtagPrecondition condition,
         RequestContext call,
         CancellationToken ct
-    ) => executor.RunAsync(context => Apply(context, name, volumes, condition), call, ct);
+    ) {
+        var report = await executor.RunAsync(context => Apply(context, name, volumes, condition), call, ct);
+        return call.IsReview && report is { Outcome: StackChangeOutcome.DeploymentStarted, Tried: { } tried }
+            ? report.Announce(StackRemovalReview.Create(tried, name, call.Caller))
+            : report;
+    }
 
     internal static StackChangeOutcome Apply(
         ChangeContext context,

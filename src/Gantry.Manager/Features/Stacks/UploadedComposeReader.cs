@@ -1,3 +1,4 @@
+using Gantry.Compose.Interpolation;
 using Gantry.Compose;
 using Gantry.Compose.Reading;
 using Gantry.Model.Api;
@@ -19,7 +20,7 @@ internal static class UploadedComposeReader
             ComposeReadResult.ValidStack accepted => new ComposeReadOutcome.ParsedCompose(
                 accepted.Stack,
                 Group(accepted.Warnings, ProblemSeverity.Warning),
-                Group(accepted.Warnings, ProblemSeverity.Notice),
+                [.. DescribeCutValues(variables, bundle, accepted.Warnings), .. Group(accepted.Warnings, ProblemSeverity.Notice)],
                 whole.Variables,
                 BundleFileClassifier.GetReferencedFiles(accepted.Stack, whole, yamlCache),
                 accepted.BlankVariables
@@ -40,5 +41,26 @@ internal static class UploadedComposeReader
         ];
 
     private static ComposeReadOutcome.Invalid ToInvalidOutcome(IReadOnlyList<ComposeProblem> problems, Bundle bundle) =>
-        new([.. problems.Select(p => ComposeProblemFormatter.Write([p], bundle).TrimEnd())]);
+        new(
+            [.. problems.Select(p => ComposeProblemFormatter.Write([p], bundle).TrimEnd())],
+            [.. problems.Select(FindMissingFile).OfType<string>().Distinct()]
+        );
+
+    private static string? FindMissingFile(ComposeProblem problem) =>
+        problem.Code is "variable_required" or "variable_not_set" ? ".env" : problem.MissingFile;
+
+    // The command line reads .env itself, and says the same. A service with that env_file has its own warning.
+    private static IEnumerable<WarningGroup> DescribeCutValues(
+        DotenvParseResult variables,
+        Bundle bundle,
+        IReadOnlyList<ComposeProblem> warnings
+    )
+    {
+        var messages = variables
+            .CutValues.Where(cut => bundle.StoredVariables?.ContainsKey(cut.Name) is not true)
+            .Select(cut => cut.Describe())
+            .Except(warnings.Select(warning => warning.Message))
+            .ToList();
+        return messages is [] ? [] : [new("cut_value", messages)];
+    }
 }

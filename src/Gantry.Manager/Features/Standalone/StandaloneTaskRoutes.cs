@@ -42,6 +42,9 @@ internal sealed class StandaloneTaskRoutes(
         MapLocal(routes, HttpMethods.Delete, "tasks/{task}", async (request, caller, node) =>
             ApiResponse.FromJson(await StopAsync(request, caller, node))
         );
+        routes.MapRead(TaskApi.GetStopProgress, "Returns whether a task has stopped, for a person.", http =>
+            StopTaskOperation.GetProgress(store.Current.ResolveTask(http.GetRouteText("task")))
+        );
         MapStop(routes, TaskApi.Stop, "Stops a task. The task of a service is replaced.");
         MapStop(
             routes,
@@ -96,7 +99,8 @@ internal sealed class StandaloneTaskRoutes(
     private async Task<TaskItem> StopAsync(MutatingApiRequest request, Caller caller, NodeId? node)
     {
         request.RejectPrecondition("A task");
-        var item = await store.UpdateAsync(
+        var removes = HttpMethods.IsDelete(request.Http.Request.Method);
+ var (item, review) = await store.UpdateAsync(
             tx =>
             {
                 var task = tx.State.ResolveTask(request.Http.GetRouteText("task"), caller);
@@ -106,13 +110,16 @@ internal sealed class StandaloneTaskRoutes(
                 var stopped = StopTaskOperation.Apply(
                     change,
                     task,
-                    removes: HttpMethods.IsDelete(request.Http.Request.Method)
+                    removes
                 );
-                return TaskItemMapper.ToItem(tx.State, stopped);
+                return (TaskItemMapper.ToItem(tx.State, stopped), StopTaskOperation.Review(tx.Base, task, removes));
             },
             request.IsDryRun,
             request.Aborted
         );
+        request.Announce(review);
+        if (!removes)
+            request.ReportProgressAt(TaskApi.GetStopProgress.Bind($"{item.Id}"));
         return item;
     }
 

@@ -1,3 +1,6 @@
+using Gantry.Model.Services;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Orchestration.Planning;
@@ -14,12 +17,7 @@ internal static class StopTaskOperation
     /// <exception cref="ApiProblemException">The task has already ended.</exception>
     public static ServiceTask Apply(ChangeContext change, ServiceTask task, bool removes)
     {
-        var state = change.Tx.State;
-        var own =
-            state.Find(task.ServiceId) is { OneOffOf: null }
-            && state.FindStack(task.Stack) is { Origin: StackOrigin.Task } stack
-                ? stack
-                : null;
+        var own = FindOwnStack(change.Tx.State, task);
         if (own is not null && removes)
         {
             if (!own.IsRemoved)
@@ -35,6 +33,33 @@ internal static class StopTaskOperation
             StopStackOperation.Stop(change, own.Name, [], StackEtagPrecondition.None);
         return task.IsStopRequested ? task : Stop(change, task);
     }
+
+    /// <param name="state">Before the change.</param>
+    public static ChangeReview Review(Snapshot state, ServiceTask task, bool removes)
+    {
+        if (FindOwnStack(state, task) is { } own)
+            return removes
+                ? ChangeReview.Destructive(own.Name, $"{task.Name} is removed with its container and its log.")
+                : ChangeReview.Disruptive($"{task.Name} stops, and no task replaces it.");
+        if (state.Find(task.ServiceId) is not { IsRemoved: false, Spec.Mode.IsJob: false } service)
+            return ChangeReview.Disruptive($"{task.Name} stops before it has finished.");
+        var isLast = task.IsInService && state.GetTasks(service.Id).Count(other => other.IsInService) == 1;
+        return ChangeReview.Disruptive(
+            $"{task.Name} stops, and a new task replaces it.",
+            isLast ? $"Until that is ready, {service.FullName} has no task in service." : null
+        );
+    }
+
+    public static ChangeProgress GetProgress(ServiceTask task) =>
+        task.HasEnded
+            ? new(ChangeProgressState.Succeeded, $"{task.Name} has stopped.")
+            : new(ChangeProgressState.Running, $"{task.Name} has not stopped yet.");
+
+    /// <returns>The stack that was made for this task alone; null if there is none.</returns>
+    private static Stack? FindOwnStack(Snapshot state, ServiceTask task) =>
+        state.Find(task.ServiceId) is { OneOffOf: null } && state.FindStack(task.Stack) is { Origin: StackOrigin.Task } stack
+            ? stack
+            : null;
 
     private static ServiceTask Stop(ChangeContext change, ServiceTask task)
     {

@@ -166,7 +166,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             );
         if (request is { IsPollOnly: true, Kind: CredentialKind.Token })
             throw ApiProblemFactory.CreateRefused("Only an access key can be limited to polls.");
-        if (LabelValidator.Validate("A token", request.Labels) is { } problem)
+        if ((LabelValidator.Validate("A token", request.Labels) ?? UserOperations.ValidateStackNames(request.Roles ?? [])) is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
         return await AddAsync(user, request, ChoosePurpose(user, request), call, ct, locator);
     }
@@ -263,6 +263,23 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             ? ""
             : $" These were created with it, and stay valid: {CredentialReference.Format(descendants)}.";
 
+    /// <param name="hasOwnUser">Its user has no more roles than it has, and was made for it by an administrator.</param>
+    private static Credential AllowCurrentUse(Transaction tx, Credential credential, bool hasOwnUser)
+    {
+        if (tx.State.FindUser(credential.User) is not { } user)
+            return credential;
+        var rights = UserAccessResolver.Resolve(tx.State, user);
+        if (!hasOwnUser)
+            return credential with { Allowance = CurrentUseRules.Grant(tx.State, rights, credential.Roles) };
+        var rules = CurrentUseRules.Find(tx.State, credential.Roles, rights.AllowRules).Select(use => use.Privilege.Rule);
+        tx.Put(user with { AllowRules = [.. user.AllowRules.Union(rules)] });
+        return credential;
+    }
+
+    // Viewers read events, and a rule may have the options of a driver.
+    private static string FormatAllowance(Credential credential) =>
+        credential.Allowance is null ? "" : ", and allowed it what its stack uses now";
+
     private static CredentialParent GetParent(Snapshot state, string name, User? verified)
     {
         if (state.FindUser(name) is not { } user)
@@ -316,6 +333,8 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
                     Parent = CredentialRules.IsBuiltIn(created) ? null : GetParent(tx.State, user, verified),
                     Creators = CredentialLineage.FindCreators(tx.State, call.Caller),
                 };
+                if (request.AllowsCurrentUse)
+                    stored = AllowCurrentUse(tx, stored, hasOwnUser: owner is null);
                 foreach (var old in tx.State.Credentials.Where(c => TokenConditions.IsForgotten(c, now)).ToList())
                     tx.Remove(old);
                 tx.Put(stored);
@@ -325,7 +344,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
                         isLogin ? EventType.UserLoggedIn : EventType.CredentialCreated,
                         isLogin
                             ? $"{user} logged in from {name}."
-                            : $"{call.Actor} created {name} for {user}, valid until {created.ExpiresAt:u}."
+                            : $"{call.Actor} created {name} for {user}, valid until {created.ExpiresAt:u}{FormatAllowance(stored)}."
                     )
                 );
                 return (stored, encoded);

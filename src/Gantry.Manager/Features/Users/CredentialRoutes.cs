@@ -41,12 +41,22 @@ internal sealed class CredentialRoutes(
         routes.MapMutation(
             LoginApi.ChangePassword,
             new RouteMetadata(AccessLevel.Self, "Changes your own password and ends your sessions."),
-            async request => UserItemMapper.ToItem(await logins.ChangePasswordAsync(request))
+            async request =>
+            {
+                var user = await logins.ChangePasswordAsync(request);
+                request.Announce(UserReviews.ForOwnPassword(store.Current, request.Caller));
+                return UserItemMapper.ToItem(user);
+            }
         );
         routes.MapMutation(
             LoginApi.ChangeTotp,
             new RouteMetadata(AccessLevel.Self, "Turns one-time passwords on or off for your own logins."),
-            async request => UserItemMapper.ToItem(await logins.ChangeTotpAsync(request))
+            async request =>
+            {
+                var user = await logins.ChangeTotpAsync(request);
+                request.Announce(UserReviews.ForOwnTotp(user));
+                return UserItemMapper.ToItem(user);
+            }
         );
         routes.MapRead(
             AccessLevel.Self,
@@ -83,23 +93,7 @@ internal sealed class CredentialRoutes(
                 AccessLevel.Self,
                 "Creates an API token or an access key. The complete token or key is only included in this response."
             ),
-            async request =>
-            {
-                request.RejectPrecondition("A token");
-                var body = request.ReadBody();
-                RejectLimitedCaller(request.Caller);
-                RejectJobCaller(request.Caller);
-                RejectOtherOwner(request, body.User);
-                var isUser = UserOperations.IsValidName(request.Caller.Name);
-                var (created, encoded) = await credentialOperations.CreateAsync(
-                    body.User ?? (isUser || request.Caller.Access < AccessLevel.Admin ? request.Caller.Name : null),
-                    body,
-                    request.Context,
-                    request.Aborted,
-                    body.Kind == CredentialKind.Token ? Locate(request.Http, request.Caller) : null
-                );
-                return new NewCredential(UserItemMapper.ToItem(created), encoded.ToString());
-            }
+            CreateAsync
         );
         routes.MapMutation(
             UserApi.RevokeCredential,
@@ -117,14 +111,32 @@ internal sealed class CredentialRoutes(
                 );
                 if (credential.Id != request.Caller.Credential)
                     RejectLimitedCaller(request.Caller);
-                return await credentialOperations.RevokeAsync(
-                    credential.Id,
-                    request.Context,
-                    request.Aborted,
-                    pausesSources: true
-                );
+                var revoked = await credentialOperations.RevokeAsync(credential.Id, request.Context, request.Aborted, pausesSources: true);
+                request.Announce(CredentialReviews.ForRevocation(revoked, request.Caller));
+                return revoked;
             }
         );
+    }
+
+    private async Task<NewCredential> CreateAsync(MutatingApiRequest<CreateCredentialRequest> request)
+    {
+        request.RejectPrecondition("A token");
+        var body = request.ReadBody();
+        RejectLimitedCaller(request.Caller);
+        RejectJobCaller(request.Caller);
+        RejectOtherOwner(request, body.User);
+        var isUser = UserOperations.IsValidName(request.Caller.Name);
+        var owner = body.User ?? (isUser || request.Caller.Access < AccessLevel.Admin ? request.Caller.Name : null);
+        var (created, encoded) = await credentialOperations.CreateAsync(
+            owner,
+            body,
+            request.Context,
+            request.Aborted,
+            body.Kind == CredentialKind.Token ? Locate(request.Http, request.Caller) : null
+        );
+        if (request.WantsReview)
+            request.Announce(CredentialReviews.ForCreation(store.Current, created, body.AllowsCurrentUse, hasOwnUser: owner is null));
+        return new NewCredential(UserItemMapper.ToItem(created), encoded.ToString());
     }
 
     // The address that the caller has used comes first: the advertised one may be private.

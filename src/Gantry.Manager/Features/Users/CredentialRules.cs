@@ -14,24 +14,23 @@ internal static class CredentialRules
     public static bool IsBuiltIn(Credential credential) => credential.User == UserCredentialItem.AdminName;
 
     /// <returns>The user that the credential acts as; null if a change of the account has ended it.</returns>
-    public static User? FindUser(Snapshot state, Credential credential)
-    {
-        if (state.FindUser(credential.User) is not { } user)
-            return null;
+    public static User? FindUser(Snapshot state, Credential credential) =>
+        state.FindUser(credential.User) is { } user && !IsEnded(credential, user) ? user : null;
 
+    /// <param name="user">The account with the name of the credential's user.</param>
+    public static bool IsEnded(Credential credential, User user)
+    {
         var parent = credential.Parent ?? new CredentialParent(user.CreatedAt);
         if (parent.CreatedAt != user.CreatedAt)
-            return null;
+            return true;
 
         // Whoever knew the old password may have logged in with it.
         var isLogin = credential.Purpose is CredentialPurpose.BrowserLogin or CredentialPurpose.CliLogin;
         if (isLogin && parent.PasswordChangedAt != user.PasswordChangedAt)
-            return null;
+            return true;
 
         // An open page still offers the actions of the old roles.
-        if (credential.Purpose == CredentialPurpose.BrowserLogin && parent.RolesChangedAt != user.RolesChangedAt)
-            return null;
-        return user;
+        return credential.Purpose == CredentialPurpose.BrowserLogin && parent.RolesChangedAt != user.RolesChangedAt;
     }
 
     /// <summary>Removes the records of the credentials that have ended, so that lists do not show them.</summary>

@@ -120,7 +120,8 @@ internal sealed class RouteAccessCheck(
         credentials.FindCurrentCaller(credential) is not { } now
         || now.GetAccessLevel(begun.Stack) < begun.Access
         || begun.Stacks.Any(s => now.GetAccessLevel(s.Key) < s.Value)
-        || begun.AllowRules.Except(now.AllowRules).Any();
+        || begun.AllowRules.Except(now.AllowRules).Any()
+ || begun.CrossStackRules.Except(now.CrossStackRules).Any();
 
     private Caller Admit(HttpContext http, RouteMetadata metadata)
     {
@@ -215,7 +216,7 @@ internal sealed class RouteAccessCheck(
         // Do not reveal the names of objects that the caller may not see.
         throw access >= AccessLevel.Read
             ? ApiProblemFactory.CreateForbidden(
-                $"{caller.Name} has permission to {DescribeAccess(access)} in stack {stack}, but this request requires permission to {DescribeAccess(metadata.Access)}."
+                $"{caller.Subject} has permission to {DescribeAccess(access)} in stack {stack}, but this request requires permission to {DescribeAccess(metadata.Access)}."
             )
             : CreateNotFoundError(http, caller);
     }
@@ -228,8 +229,8 @@ internal sealed class RouteAccessCheck(
     private static ApiProblemException CreateForbiddenError(Caller caller, RouteMetadata metadata) =>
         ApiProblemFactory.CreateForbidden(
             caller.Access > AccessLevel.Self
-                ? $"{caller.Name} has permission to {DescribeAccess(caller.Access)}, but this request requires permission to {DescribeAccess(metadata.Access)}."
-                : $"{caller.Name} has {(caller.Stacks.Count == 0 ? "no role" : $"roles in {string.Join(", ", caller.Stacks.Keys.Order(StringComparer.Ordinal))} only")}, but this request requires permission to {DescribeAccess(metadata.Access)} in the whole cluster."
+                ? $"{caller.Subject} has permission to {DescribeAccess(caller.Access)}, but this request requires permission to {DescribeAccess(metadata.Access)}."
+                : $"{caller.Subject} has {(caller.Stacks.Count == 0 ? "no role" : $"roles in {string.Join(", ", caller.Stacks.Keys.Order(StringComparer.Ordinal))} only")}, but this request requires permission to {DescribeAccess(metadata.Access)} in the whole cluster."
         );
 
     /// <summary>

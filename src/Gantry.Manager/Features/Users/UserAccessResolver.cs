@@ -18,8 +18,11 @@ internal static class UserAccessResolver
             return null;
         var own = Resolve(state, user);
         var limited = credential.Roles.Count == 0 ? own : Intersect(own, Resolve(state, user.Name, credential.Roles));
+        var allowance = CurrentUseRules.Limit(credential.Allowance, own, credential.Roles);
         return limited with
         {
+            AllowRules = allowance is null ? own.AllowRules : [.. own.AllowRules, .. allowance.HostRules],
+            CrossStackRules = allowance?.CrossStackRules ?? [],
             Credential = credential.Id,
             IsLimited = credential.Roles.Count > 0,
             IsBrowser = credential.Kind == CredentialKind.Session,

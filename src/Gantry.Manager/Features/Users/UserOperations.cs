@@ -1,3 +1,4 @@
+using Gantry.Compose.Mapping;
 using System.Collections.ObjectModel;
 using System.Text.RegularExpressions;
 using Gantry.Manager.Changes;
@@ -82,7 +83,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             existing = new User(name, [], now);
         }
 
-        var next = ApplyRequest(existing, request, hash);
+        var next = AllowCurrentUse(state, ApplyRequest(existing, request, hash), request);
         if (FindProblem(state, existing, next, request, actor) is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
 
@@ -208,6 +209,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         ?? LabelValidator.Validate("A user", request.Labels)
         ?? ValidateInvitation(after)
         ?? ValidateGrants(state, after)
+ ?? ValidateStackNames(after.Roles.Except(before.Roles))
         ?? FindLockout(state, state.Users.Except([before]).Append(after), state.UserGroups, actor);
 
     private string? FindProblem(Snapshot state, UserGroup group, Actor actor) =>
@@ -215,7 +217,8 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             ? $"'{group.Name}' is not a valid name for a group: use up to 63 letters, digits and . _ @ + ' -."
         : group.Roles.Count == 0 ? $"Group '{group.Name}' needs at least one role. Set it with --role."
         : ValidateGrants(group.Roles)
-            ?? ValidateRules(group.AllowRules)
+            ?? ValidateStackNames(group.Roles.Except(state.FindUserGroup(group.Name)?.Roles ?? []))
+ ?? ValidateRules(group.AllowRules)
             ?? LabelValidator.Validate("A group", group.Labels)
             ?? FindLockout(
                 state,
@@ -283,7 +286,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
     private static User ApplyRequest(User user, PutUserRequest request, string? hash) =>
         user with
         {
-            Roles = request.Roles ?? user.Roles,
+            Roles = [.. (request.Roles ?? user.Roles).Union(request.RolesAdd ?? [])],
             Groups = request.Groups ?? user.Groups,
             AllowRules = [.. user.AllowRules.Except(request.AllowRemove ?? []).Union(request.AllowAdd ?? [])],
             Labels = request.Labels ?? user.Labels,
@@ -292,6 +295,24 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             IsInvited = request.Invite || user.IsInvited,
             TotpSecret = request.RemoveTotp ? null : user.TotpSecret,
         };
+
+    private static User AllowCurrentUse(Snapshot state, User user, PutUserRequest request)
+    {
+        if (!request.AllowsCurrentUse)
+            return user;
+        var rights = UserAccessResolver.Resolve(state, user);
+        var needed = CurrentUseRules
+            .Find(state, [.. request.Roles ?? [], .. request.RolesAdd ?? []], rights.AllowRules)
+            .Where(use => rights.GetAccessLevel(use.Stack) < AccessLevel.Operate && (use.IsOnHost || rights.Access < AccessLevel.Write));
+        return user with { AllowRules = [.. user.AllowRules.Union(needed.Select(use => use.Privilege.Rule))] };
+    }
+
+    /// <summary>Checks the stacks of roles that are new. Such a stack need not exist yet.</summary>
+    /// <returns>Null if each name is possible.</returns>
+    public static string? ValidateStackNames(IEnumerable<RoleGrant> roles) =>
+        roles.Select(role => role.Stack).FirstOrDefault(stack => stack is not null && !ResourceNameValidator.IsStackName(stack)) is { } invalid
+            ? $"No stack can have the name '{invalid}': it has only a-z, 0-9, '_' and '-', and starts with a letter or digit."
+            : null;
 
     private static IReadOnlyList<TrustRule>? GetTrustRules(User user, PutUserRequest request)
     {

@@ -11,7 +11,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Gantry.Manager.Features.Users;
 
 /// <summary>Users and groups.</summary>
-internal sealed class UserRoutes(StateStore store, UserOperations userOperations) : IApiRoutes
+internal sealed class UserRoutes(StateStore store, UserOperations userOperations, IdentityProvider? identityProvider = null) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
@@ -28,20 +28,7 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
             {
                 Headers = ApiRouteTable.CreationHeaders,
             },
-            request =>
-                ChangeAsync(
-                    request,
-                    "A user",
-                    () =>
-                        userOperations.StoreAsync(
-                            GetName(request, "user"),
-                            request.ReadBody(),
-                            request.ExistenceCondition,
-                            request.Context,
-                            request.Aborted
-                        ),
-                    UserItemMapper.ToItem
-                )
+            StoreAsync
         );
         routes.MapMutation(
             UserApi.Remove,
@@ -51,6 +38,7 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
                     request,
                     "A user",
                     () => userOperations.RemoveAsync(GetName(request, "user"), request.Context, request.Aborted),
+ user => UserReviews.ForRemoval(store.Current, user),
                     UserItemMapper.ToItem
                 )
         );
@@ -99,6 +87,7 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
                             request.Context,
                             request.Aborted
                         ),
+ group => UserReviews.ForGroup(store.Current, group),
                     g => UserItemMapper.ToItem(store.Current, g)
                 )
         );
@@ -110,8 +99,25 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
                     request,
                     "A group",
                     () => userOperations.RemoveGroupAsync(GetName(request, "group"), request.Context, request.Aborted),
+ group => ChangeReview.Disruptive($"The group {group.Name} is removed. It has no members."),
                     g => UserItemMapper.ToItem(store.Current, g)
                 )
+        );
+    }
+
+    private Task<UserItem> StoreAsync(MutatingApiRequest<PutUserRequest> request)
+    {
+        var body = request.ReadBody();
+        if (body.Invite && identityProvider is null)
+            throw ApiProblemFactory.CreateRefused(
+                "An invited user logs in with single sign-on, which this cluster does not have. Give them a password instead."
+            );
+        return ChangeAsync(
+            request,
+            "A user",
+            () => userOperations.StoreAsync(GetName(request, "user"), body, request.ExistenceCondition, request.Context, request.Aborted),
+            user => UserReviews.ForUser(store.Current, user),
+            UserItemMapper.ToItem
         );
     }
 
@@ -132,11 +138,15 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
         MutatingApiRequest request,
         string subject,
         Func<ValueTask<T>> change,
+ Func<T, ChangeReview> review,
         Func<T, TItem> view
     )
     {
         request.RejectPrecondition(subject);
-        return view(await change());
+        var changed = await change();
+        if (request.WantsReview)
+            request.Announce(review(changed));
+        return view(changed);
     }
 
     private static WatchableList<UserItem> CreateUserList() =>

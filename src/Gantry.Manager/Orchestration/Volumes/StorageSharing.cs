@@ -116,7 +116,7 @@ internal static class StorageSharing
                 state.FindService(stack.Name, spec.Name) is { MayOverlapOnVolume: false } deployed
                 && deployed.AsksForOverlapOnVolume()
             )
-                yield return $"{warning}, until a deploy that changes the stack has --accept {FormatOverlapName(service)}. Both then write to its volume at once.";
+                yield return $"{warning}. To let both write to its volume at once, give a deploy that changes the stack: --accept {FormatOverlapName(service)}";
         }
     }
 

@@ -21,8 +21,9 @@ internal static class OpenApiDocumentBuilder
     /// <summary>The query parameters that are true or false.</summary>
     private static readonly string[] Flags =
     [
-        "all",
-        "brief",
+        "aborted",
+"all",
+"brief",
         "deleteData",
         "dryRun",
         "follow",
@@ -51,7 +52,7 @@ internal static class OpenApiDocumentBuilder
             options.AddSchemaTransformer(new ConvertedTypeTransformer());
             options.AddSchemaTransformer(new SchemaDescriptionTransformer());
             options.AddDocumentTransformer(
-                (document, _, _) =>
+                async (document, context, ct) =>
                 {
                     document.Info = new OpenApiInfo
                     {
@@ -67,8 +68,20 @@ internal static class OpenApiDocumentBuilder
                         TokenScheme,
                         new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = "bearer" }
                     );
+                    document.AddComponent<IOpenApiHeader>(
+                        ChangeProgress.Header,
+                        new OpenApiHeader
+                        {
+                            Description =
+                                "If work goes on after the response: the paths that return its ChangeProgress, separated by commas.",
+                            Schema = new OpenApiSchema { Type = JsonSchemaType.String },
+                        }
+                    );
+                    document.AddComponent<IOpenApiSchema>(
+                        nameof(ChangeReview),
+                        await context.GetOrCreateSchemaAsync(typeof(ChangeReview), cancellationToken: ct)
+                    );
                     document.Security = [new() { [new OpenApiSecuritySchemeReference(TokenScheme, document)] = [] }];
-                    return Task.CompletedTask;
                 }
             );
             options.AddOperationTransformer(
@@ -123,8 +136,20 @@ internal static class OpenApiDocumentBuilder
             .. metadata.Query.Select(q => CreateParameter(q.Name, ParameterLocation.Query, q.Meaning)),
             .. metadata.Headers.Select(h => CreateParameter(h.Name, ParameterLocation.Header, h.Meaning)),
         ];
+        if (metadata.IsChange)
+            DescribeProgressHeader(operation);
         if (metadata.CanWatch && operation.Responses?["200"] is OpenApiResponse { Content: { } content })
             content["text/event-stream"] = CreateWatchMediaType();
+    }
+
+    private static void DescribeProgressHeader(OpenApiOperation operation)
+    {
+        var successes = (operation.Responses ?? []).Where(response => response.Key.StartsWith('2'));
+        foreach (var response in successes.Select(response => response.Value).OfType<OpenApiResponse>())
+            response.Headers = new Dictionary<string, IOpenApiHeader>
+            {
+                [ChangeProgress.Header] = new OpenApiHeaderReference(ChangeProgress.Header),
+            };
     }
 
     /// <returns>For example <c>getStacksByNameServices</c>.</returns>

@@ -157,7 +157,7 @@ internal sealed record BuildPlan(IReadOnlyDictionary<string, PlannedImage> BySer
 
     private static StackChangeOutcome.NoBuilder RefuseWithoutBuilder(Snapshot state, string stack, string services)
     {
-        var node = state.Nodes.ToList() is [var only] ? only.Name : "NODE";
+        var node = state.Nodes.ToList() is [var only] ? only.Name : null;
         var retry = state.FindByName<GitSource>(stack) is null
             ? ""
             : $", and then run '{NextSteps.SyncSource(stack).Command}'";

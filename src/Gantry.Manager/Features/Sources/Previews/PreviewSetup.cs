@@ -111,7 +111,7 @@ internal sealed class PreviewSetup(StateStore store, DataKeyCipher cipher, Commi
     {
         var after = source.Settings.Previews;
         if (after is null)
-            return new(SeenBranches: null, DescribeRemoval(source.Stack, isKept: _ => false));
+            return new PreviewChange(SeenBranches: null, []).Remove(ListRemoved(source.Stack, isKept: _ => false));
         if (after == before)
             return new(SeenBranches: null, []);
 
@@ -127,15 +127,12 @@ internal sealed class PreviewSetup(StateStore store, DataKeyCipher cipher, Commi
             var branches = await PreviewBranches.ListAsync(git, source, ct);
             var (reference, _) = await git.ResolveAsync(source.PinnedRef ?? source.Settings.Ref, ct);
             var checkout = await reader.CheckOutAsync(git, source, reference, ct);
-            return new(
-                branches.Commits,
-                [
-                    .. DescribeRemoval(source.Stack, branches.MayHavePreview),
+            return new PreviewChange(branches.Commits, [
                     .. DescribeRules(source.Stack, after),
                     .. await InspectAsync(source, checkout, ct),
                     .. FindCertificateWarning(after),
                 ]
-            );
+            ).Remove(ListRemoved(source.Stack, branches.MayHavePreview));
         }
         catch (GitException ex)
         {
@@ -175,15 +172,8 @@ internal sealed class PreviewSetup(StateStore store, DataKeyCipher cipher, Commi
         ];
 
     /// <param name="isKept">Whether a branch keeps its preview.</param>
-    private string[] DescribeRemoval(string parent, Func<string, bool> isKept)
-    {
-        var names = store
-            .Current.GetPreviews(parent)
-            .Where(stack => !isKept(stack.Preview!.Branch))
-            .Select(stack => stack.Name)
-            .ToList();
-        return names is [] ? [] : [$"These previews are deleted with their volumes: {string.Join(", ", names)}."];
-    }
+    private List<string> ListRemoved(string parent, Func<string, bool> isKept) =>
+        [.. store.Current.GetPreviews(parent).Where(stack => !isKept(stack.Preview!.Branch)).Select(stack => stack.Name)];
 
     private IEnumerable<string> FindCertificateWarning(PreviewSettings settings)
     {
@@ -277,4 +267,22 @@ internal sealed record PreviewChange(IReadOnlyDictionary<string, string>? SeenBr
 
     /// <summary>For previews that have none yet; null if they need none.</summary>
     public string? Password { get; init; }
+
+    /// <summary>The one of the warnings that names the previews which are deleted; null if none are.</summary>
+    private string? Removal { get; init; }
+
+    public PreviewChange Remove(List<string> previews)
+    {
+        if (previews is [])
+            return this;
+        var removal = $"These previews are deleted with their volumes: {string.Join(", ", previews)}.";
+        return this with { Removal = removal, Warnings = [removal, .. Warnings] };
+    }
+
+    public ChangeReview Review(string stack)
+    {
+        if (Removal is not null)
+            return ChangeReview.Destructive(stack, Removal);
+        return Warnings is [] ? ChangeReview.Harmless() : ChangeReview.Disruptive($"The previews of {stack} get new settings.");
+    }
 }
