@@ -1,4 +1,3 @@
-using Gantry.Compose.Values;
 
 namespace Gantry.Compose.Reading;
 
@@ -54,7 +53,7 @@ internal sealed class ComposeProblemCollector
         Add(ProblemSeverity.Error, position, code, message, hint);
 
     public void AddMissingFile(SourcePosition position, string path, string message, string hint) =>
-        Add(ProblemSeverity.Error, position, "file_missing", message, hint, PathNormalizer.Clean(path));
+        Add(ProblemSeverity.Error, position, "file_missing", message, hint, path);
 
     /// <summary>Adds the problems of another file.</summary>
     public void AddErrors(IEnumerable<ComposeProblem> found)

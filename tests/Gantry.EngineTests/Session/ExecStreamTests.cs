@@ -146,6 +146,25 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
         Assert.True(running.IsCompleted);
     }
 
+    [Fact]
+    public async Task A_shell_ends_when_its_client_has_gone()
+    {
+        var task = await _worker.RunAsync("sleep 1000", Ct);
+        var (mine, client) = DuplexStream.CreatePair();
+        var running = RunAsync(task, mine);
+        string[] shell = ["sh", "-c", "sh -i; touch /tmp/ended"];
+        await ControlAsync(client, new ExecControlMessage(Start: new ExecRequest(shell, Tty: true, Stdin: true)));
+        Assert.Equal(ExecChannel.Stdout, (await ExecFrame.ReadFromAsync(client, Ct))?.Channel);
+        await new ExecFrame(ExecChannel.Stdin, "touch /tmp/unfinished"u8.ToArray()).WriteToAsync(client, Ct);
+
+        await client.DisposeAsync();
+        await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+        var wait = "for i in $(seq 300); do test -e /tmp/ended && break; sleep 0.1; done; ls /tmp";
+        var files = await ExecAsync(task, new ExecRequest(["sh", "-c", wait]), _ => Task.CompletedTask);
+        Assert.Equal("ended\n", files.Output);
+    }
+
     public ValueTask DisposeAsync() => _worker.DisposeAsync();
 
     private static ValueTask ControlAsync(Stream client, ExecControlMessage control) =>

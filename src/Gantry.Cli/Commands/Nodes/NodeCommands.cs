@@ -41,7 +41,12 @@ internal static class NodeCommands
     )
     {
         var named = await NodeNameResolver.ResolveAsync(context, node, ct);
-        return await ChangeEffects.SendAsync(context, NodeApi.Update.Bind(named, request), ct);
+        var update = NodeApi.Update.Bind(named, request);
+
+        // A drain has printed its effects already, from the plan that it also needs to move volumes.
+        return request.Availability == NodeAvailability.Drain
+            ? await context.ChangeAsync(update, ct)
+            : await ChangeEffects.SendAsync(context, update, ct);
     }
 
     /// <param name="state">What the node is now; null for its settings.</param>

@@ -8,15 +8,26 @@ public sealed class ConfirmationTests
 {
     private const string Put = "PUT /v1/stacks/shop";
 
-    [Theory]
-    [InlineData("deploy shop", "PUT /v1/stacks/shop?dryRun=true")]
-    [InlineData("stack rm shop", "DELETE /v1/stacks/shop?dryRun=true")]
-    public async Task The_plan_shown_for_confirmation_includes_its_warnings(string line, string call)
+    [Fact]
+    public async Task The_question_before_a_removal_follows_the_plan_and_the_effects()
+    {
+        await using var server = new ScriptedServer();
+        var plan = Canned.Answer(Canned.Change(PlannedChangeType.Remove)) with { Warnings = ["web is down meanwhile"] };
+        var review = ChangeReview.Destructive("shop", "Its volume stays.") with { Change = plan };
+        server.Json("DELETE /v1/stacks/shop?dryRun=true", review, ApiJsonContext.Default.ChangeReview);
+
+        var result = await new CliRun(server) { IsTerminal = true, Input = "n\n", ["NO_COLOR"] = "1" }.RunAsync("stack", "rm", "shop");
+
+        Assert.Contains("  ! web is down meanwhile\nPlan: ", result.Out);
+        Assert.Contains("Its volume stays.", result.Error);
+    }
+
+    [Fact]
+    public async Task The_plan_shown_for_confirmation_includes_its_warnings()
     {
         await using var server = new ScriptedServer();
         await server.WriteComposeAsync();
-        server.Json(
-            call,
+        server.Json($"{Put}?dryRun=true",
             Canned.Answer(Canned.Change(PlannedChangeType.Replace)) with
             {
                 Warnings = ["web is down meanwhile"],
@@ -29,7 +40,7 @@ public sealed class ConfirmationTests
             IsTerminal = true,
             Input = "n\n",
             ["NO_COLOR"] = "1",
-        }.RunAsync(line.Split(' '));
+        }.RunAsync("deploy", "shop");
 
         Assert.Contains("  ! web is down meanwhile\nPlan: ", result.Out);
     }
@@ -70,9 +81,7 @@ public sealed class ConfirmationTests
         await using var server = new ScriptedServer();
         server
             .Json(
-                "DELETE /v1/stacks/shop?dryRun=true",
-                Canned.Answer(Canned.Change(PlannedChangeType.Remove)),
-                ApiJsonContext.Default.StackChangeResponse
+                "DELETE /v1/stacks/shop?dryRun=true", ChangeReview.Destructive("shop"), ApiJsonContext.Default.ChangeReview
             )
             .Json(
                 "DELETE /v1/stacks/shop?volumes=true",

@@ -30,7 +30,7 @@ public sealed class RemoveNodeOperationTests
 
     [Theory]
     [InlineData("nothing", null)]
-    [InlineData("a manager", "Demote it first")]
+    [InlineData("a manager", "gantry node demote two")]
     [InlineData("a volume", "Move the data first")]
     [InlineData("a removed volume", null)]
     [InlineData("a bound copy", "only copy")]

@@ -315,7 +315,8 @@ public sealed class UserTests
     {
         await using var rig = await ApiRig.StartAsync();
         var dora = ("Authorization", await CreateTokenAsync(rig, "dora", "admin"));
-        await rig.CallAsync(UserApi.Put.Bind("typo@example.com", new([new(Role.Admin)]) { Invite = true }));
+        var invited = new User("typo@example.com", [new(Role.Admin)], TimeProvider.System.GetUtcNow()) { IsInvited = true };
+        await rig.Store.UpdateAsync(tx => tx.Put(invited), TestContext.Current.CancellationToken);
 
         using var demoted = await rig.SendAsync(UserApi.Put.Bind("dora", new([new(Role.Viewer)])), dora);
 
