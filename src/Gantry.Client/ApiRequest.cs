@@ -1,6 +1,6 @@
-using System.Text;
 using System.Globalization;
 using System.Security.Cryptography;
+using System.Text;
 using Gantry.Model.Api;
 using Gantry.Model.Networks;
 using Gantry.Model.ProjectFiles;

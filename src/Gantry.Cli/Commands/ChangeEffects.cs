@@ -23,7 +23,12 @@ internal static class ChangeEffects
 
     /// <summary>Prints the plan and the effects of a change, and asks.</summary>
     /// <inheritdoc cref="ConfirmationPrompt.ConfirmAsync(Printer, string, CancellationToken)"/>
-    public static async Task<bool> ConfirmAsync(CommandContext context, ApiRequest change, string question, CancellationToken ct)
+    public static async Task<bool> ConfirmAsync(
+        CommandContext context,
+        ApiRequest change,
+        string question,
+        CancellationToken ct
+    )
     {
         var review = await context.Api.CallAsync(change.AsReview(), ct);
         if (context.Printer.IsTerminal)

@@ -58,7 +58,7 @@ internal static class PerObjectCommandRunner
             async name =>
             {
                 await context.Api.SendAsync(route.Bind(name).AsDryRun(context.IsDryRun), ct);
- await ChangeEffects.PrintIfDryRunAsync(context, route.Bind(name), ct);
+                await ChangeEffects.PrintIfDryRunAsync(context, route.Bind(name), ct);
                 context.Printer.WriteLine(context.IsDryRun ? dryRunText(name) : name);
                 return ExitCode.Ok;
             },

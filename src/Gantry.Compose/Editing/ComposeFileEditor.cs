@@ -1,7 +1,7 @@
-using Gantry.Compose.Mapping;
 using DiffPlex;
 using DiffPlex.Chunkers;
 using DiffPlex.Renderer;
+using Gantry.Compose.Mapping;
 using Gantry.Compose.Reading;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
@@ -57,7 +57,8 @@ public static class ComposeFileEditor
     }
 
     /// <summary>Returns the ports in the container among which a route without a port chooses.</summary>
-    public static IReadOnlyList<int> ListPorts(ServiceSpec service) => IngressRouteMapper.GetPorts(service.Ports, service.Container);
+    public static IReadOnlyList<int> ListPorts(ServiceSpec service) =>
+        IngressRouteMapper.GetPorts(service.Ports, service.Container);
 
     private static ComposeReadResult Read(string stack, Bundle bundle) =>
         ComposeReader.Read(stack, bundle with { Variables = BundleFileClassifier.ReadVariables(bundle).Values });

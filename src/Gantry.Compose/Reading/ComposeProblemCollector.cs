@@ -1,4 +1,3 @@
-
 namespace Gantry.Compose.Reading;
 
 /// <summary>Collects problems, so that the user sees all of them at once.</summary>
@@ -102,7 +101,14 @@ internal sealed class ComposeProblemCollector
         return $"'{string.Concat(displayText.Select(c => char.IsControl(c) || char.IsSurrogate(c) ? '?' : c))}'";
     }
 
-    private void Add(ProblemSeverity severity, SourcePosition position, string code, string message, string? hint, string? missingFile = null)
+    private void Add(
+        ProblemSeverity severity,
+        SourcePosition position,
+        string code,
+        string message,
+        string? hint,
+        string? missingFile = null
+    )
     {
         if (IsMuted)
             return;
@@ -114,7 +120,11 @@ internal sealed class ComposeProblemCollector
         // An error in an anchor that is used ten times is reported once.
         if (!IsFull && _seen.Add((position, message)))
             _problems.Add(
-                new ComposeProblem(severity, code, message, position.File, position.Line, position.Column, hint) { MissingFile = missingFile });
+                new ComposeProblem(severity, code, message, position.File, position.Line, position.Column, hint)
+                {
+                    MissingFile = missingFile,
+                }
+            );
     }
 
     private static int GetFileIndex(IReadOnlyList<string> files, string file)

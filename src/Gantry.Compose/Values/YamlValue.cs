@@ -12,7 +12,8 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
     public void ReportError(string code, string message, string? hint = null) =>
         Log.AddError(Position, code, message, hint);
 
-    public void ReportMissingFile(string path, string message, string hint) => Log.AddMissingFile(Position, PathNormalizer.Clean(path), message, hint);
+    public void ReportMissingFile(string path, string message, string hint) =>
+        Log.AddMissingFile(Position, PathNormalizer.Clean(path), message, hint);
 
     public YamlValue GetMember(YamlMappingEntry entry) =>
         new(entry.Value, Path.Length == 0 ? entry.Key : $"{Path}.{entry.Key}", Log);

@@ -1,6 +1,6 @@
-using Gantry.Model.Api;
 using System.Collections.ObjectModel;
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
@@ -106,7 +106,11 @@ internal sealed record Caller(string Name, AccessLevel Access)
                 IsPreview
                     ? $"A preview gets no access to the nodes themselves: {Privilege.Format(denied)}. Remove these settings in {StackPreview.FileName}."
                     : $"{Subject} has no permission to deploy stacks that need access to the nodes themselves: {Privilege.Format(denied)}. Remove these settings, or ask a user with the role operator to deploy the stack. {FormatRuleHint(denied)}"
- ) { NextStep = FindRuleStep(denied) } : null;
+            )
+            {
+                NextStep = FindRuleStep(denied),
+            }
+            : null;
 
     /// <summary>
     /// Checks whether the caller may run commands in, or change, containers that have host access. A shell in such a
@@ -126,12 +130,18 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// <param name="foreign">The result of <see cref="CrossStackReferenceFinder"/>.</param>
     /// <returns>Null if the caller has permission.</returns>
     public StackChangeOutcome.Forbidden? CheckCrossStackAccess(IEnumerable<Privilege> foreign) =>
-        Stack is not null && GetDeniedPrivileges(foreign.Where(privilege => !privilege.IsAllowedBy(CrossStackRules))) is { Count: > 0 } denied
+        Stack is not null
+        && GetDeniedPrivileges(foreign.Where(privilege => !privilege.IsAllowedBy(CrossStackRules)))
+            is { Count: > 0 } denied
             ? new StackChangeOutcome.Forbidden(
                 IsPreview
                     ? $"A preview cannot use what belongs to other stacks: {Privilege.Format(denied)}. Give it its own in {StackPreview.FileName}."
                     : $"{Subject} only has permission to change stack {Stack}, but this deploy uses resources that do not belong to it: {Privilege.Format(denied)}. Remove them, or ask a user with a role in the whole cluster to deploy the stack. {FormatRuleHint(denied)}"
- ) { NextStep = FindRuleStep(denied) } : null;
+            )
+            {
+                NextStep = FindRuleStep(denied),
+            }
+            : null;
 
     /// <summary>
     /// Checks whether the caller may give an image a name on the nodes: all stacks that use the name would run it.
@@ -158,9 +168,15 @@ internal sealed record Caller(string Name, AccessLevel Access)
     private NextStep? FindRuleStep(List<Privilege> denied) =>
         IsRepository || IsPreview
             ? null
-            : new("An administrator can allow it with", $"gantry user update {Name} {FormatOptions("--allow-add", denied)}");
+            : new(
+                "An administrator can allow it with",
+                $"gantry user update {Name} {FormatOptions("--allow-add", denied)}"
+            );
 
     // Quote the values: they come from the caller, and an administrator will paste the hint into a shell.
     private static string FormatOptions(string option, List<Privilege> denied) =>
-        string.Join(' ', denied.Select(p => $"{option} '{p.Rule.Replace("'", "'\\''", StringComparison.Ordinal)}'").Distinct());
+        string.Join(
+            ' ',
+            denied.Select(p => $"{option} '{p.Rule.Replace("'", "'\\''", StringComparison.Ordinal)}'").Distinct()
+        );
 }

@@ -64,7 +64,11 @@ internal sealed class ControlOperationExecutor(
             );
             if (plan?.Problem is { } problem)
                 (planned, plan) = (new StackChangeOutcome.Rejected($"This change would fail. {problem}"), null);
-            return new StackChangeReport(planned!, IsDryRun: true, state.Revision) { Plan = _ => plan, Tried = new(state, after) };
+            return new StackChangeReport(planned!, IsDryRun: true, state.Revision)
+            {
+                Plan = _ => plan,
+                Tried = new(state, after),
+            };
         }
 
         var report = await RequestCommitHook.UpdateAsync(

@@ -1,7 +1,7 @@
-using Gantry.Model.Deployments;
-using Gantry.Model.Nodes;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
+using Gantry.Model.Deployments;
+using Gantry.Model.Nodes;
 using Gantry.Model.Sources;
 
 namespace Gantry.Manager.Changes;
@@ -14,32 +14,61 @@ internal static class NextSteps
     public static NextStep ListServices() => new("List services with", "gantry service ls");
 
     public static NextStep ListRevisions(string stack) =>
-        new("List its revisions with", $"gantry stack history {stack}") { Action = NextAction.ForPage("Show the releases", $"stacks/{stack}?tab=releases") };
+        new("List its revisions with", $"gantry stack history {stack}")
+        {
+            Action = NextAction.ForPage("Show the releases", $"stacks/{stack}?tab=releases"),
+        };
 
     public static NextStep ListVariables(string stack, bool forPreviews) =>
         new("List the stored ones with", $"gantry env ls -p {stack}{(forPreviews ? " --previews" : "")}");
 
-    public static NextStep StartStack(string stack) => new("Start it with", $"gantry stack start {stack}") { Action = StackApi.Start.Bind(stack).ToAction($"Start {stack}") };
+    public static NextStep StartStack(string stack) =>
+        new("Start it with", $"gantry stack start {stack}")
+        {
+            Action = StackApi.Start.Bind(stack).ToAction($"Start {stack}"),
+        };
 
     public static NextStep RollBackStack(string stack) =>
-        new("Roll the stack back with", $"gantry stack rollback {stack}") { Action = StackApi.RollBack.Bind(stack).ToAction($"Roll {stack} back") };
+        new("Roll the stack back with", $"gantry stack rollback {stack}")
+        {
+            Action = StackApi.RollBack.Bind(stack).ToAction($"Roll {stack} back"),
+        };
 
     public static NextStep CorrectFiles(string stack) =>
-        new("Correct the files, and deploy them with", $"gantry up -p {stack}") { Action = NextAction.ForPage("Edit the files", $"deploy/{stack}") };
+        new("Correct the files, and deploy them with", $"gantry up -p {stack}")
+        {
+            Action = NextAction.ForPage("Edit the files", $"deploy/{stack}"),
+        };
 
     public static NextStep ShowLogs(string service) =>
-        new("Read its log with", $"gantry logs {service}") { Action = NextAction.ForPage("Show the log", $"services/{service}?tab=logs") };
+        new("Read its log with", $"gantry logs {service}")
+        {
+            Action = NextAction.ForPage("Show the log", $"services/{service}?tab=logs"),
+        };
 
     public static NextStep PromoteDeployment(string id) =>
-        new("Go on with", $"gantry deployment promote {id}") { Action = DeploymentApi.Control(RolloutAction.Promote).Bind(id).ToAction("Promote") };
+        new("Go on with", $"gantry deployment promote {id}")
+        {
+            Action = DeploymentApi.Control(RolloutAction.Promote).Bind(id).ToAction("Promote"),
+        };
 
     public static NextStep ResumeDeployment(string id) =>
-        new("Go on with", $"gantry deployment resume {id}") { Action = DeploymentApi.Control(RolloutAction.Resume).Bind(id).ToAction("Resume") };
+        new("Go on with", $"gantry deployment resume {id}")
+        {
+            Action = DeploymentApi.Control(RolloutAction.Resume).Bind(id).ToAction("Resume"),
+        };
 
-    public static NextStep ShowStatus(string stack) => new("Check it with", $"gantry status {stack}") { Action = NextAction.ForPage($"Show {stack}", $"stacks/{stack}") };
+    public static NextStep ShowStatus(string stack) =>
+        new("Check it with", $"gantry status {stack}")
+        {
+            Action = NextAction.ForPage($"Show {stack}", $"stacks/{stack}"),
+        };
 
     public static NextStep CancelOperation(int id) =>
-        new("Wait for that, or cancel it with", $"gantry operation cancel {id}") { Action = OperationApi.Cancel.Bind($"{id}").ToAction($"Cancel operation {id}") };
+        new("Wait for that, or cancel it with", $"gantry operation cancel {id}")
+        {
+            Action = OperationApi.Cancel.Bind($"{id}").ToAction($"Cancel operation {id}"),
+        };
 
     public static NextStep UpdateService() => new("See how to change it with", "gantry service update --help");
 
@@ -52,9 +81,16 @@ internal static class NextSteps
         new("Show its settings with", $"gantry source inspect {stack}") { Action = ShowSettings(stack) };
 
     public static NextStep UpdateSource(string stack) =>
-        new("See how to change single settings with", $"gantry source update {stack} --help") { Action = ShowSettings(stack) };
+        new("See how to change single settings with", $"gantry source update {stack} --help")
+        {
+            Action = ShowSettings(stack),
+        };
 
-    public static NextStep SyncSource(string stack) => new("Deploy the commit with", $"gantry source sync {stack}") { Action = SourceApi.Sync.Bind(stack).ToAction("Deploy the newest commit") };
+    public static NextStep SyncSource(string stack) =>
+        new("Deploy the commit with", $"gantry source sync {stack}")
+        {
+            Action = SourceApi.Sync.Bind(stack).ToAction("Deploy the newest commit"),
+        };
 
     public static NextStep ConfirmCommit(string stack, IEnumerable<string> dangers) =>
         new(
@@ -65,13 +101,20 @@ internal static class NextSteps
     public static NextStep DeletePreviews(string stack) =>
         new("Delete them first, with their data", $"gantry source update {stack} --previews ''")
         {
-            Action = SourceApi.Update.Bind(stack, new UpdateSourceRequest { Previews = "" }).ToAction("Turn previews off") with { IsPreparation = true },
+            Action = SourceApi
+                .Update.Bind(stack, new UpdateSourceRequest { Previews = "" })
+                .ToAction("Turn previews off") with
+            {
+                IsPreparation = true,
+            },
         };
 
     /// <param name="node">Null if there are several to choose from.</param>
     public static NextStep AllowBuilds(string? node)
     {
-        var label = new NodeUpdateRequest(LabelAdd: new Dictionary<string, string> { [ClusterBuild.NodeLabel] = "true" });
+        var label = new NodeUpdateRequest(
+            LabelAdd: new Dictionary<string, string> { [ClusterBuild.NodeLabel] = "true" }
+        );
         return new(
             "An operator can let a node build with",
             $"gantry node update {node ?? "NODE"} --label-add {ClusterBuild.NodeLabel}=true"
@@ -79,7 +122,10 @@ internal static class NextSteps
         {
             Action = node is null
                 ? null
-                : NodeApi.Update.Bind(node, label).ToAction($"Let {node} build") with { IsPreparation = true },
+                : NodeApi.Update.Bind(node, label).ToAction($"Let {node} build") with
+                {
+                    IsPreparation = true,
+                },
         };
     }
 
@@ -89,7 +135,9 @@ internal static class NextSteps
             $"gantry node drain {node} --force"
         )
         {
-            Action = NodeApi.Update.Bind(node, new NodeUpdateRequest(NodeAvailability.Drain) { Force = true }).ToAction("Drain and stop services"),
+            Action = NodeApi
+                .Update.Bind(node, new NodeUpdateRequest(NodeAvailability.Drain) { Force = true })
+                .ToAction("Drain and stop services"),
         };
 
     public static NextStep ForceReboot(string node) =>

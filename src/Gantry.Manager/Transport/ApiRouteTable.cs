@@ -1,9 +1,9 @@
-using Gantry.Client.Routes;
 using System.Globalization;
 using System.Net.WebSockets;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport.OpenApi;
@@ -243,7 +243,7 @@ internal sealed class ApiRouteTable(
             {
                 Query = [.. ChangeQuery, .. metadata.Query],
                 Headers = [.. ChangeHeaders, PreferHeader, .. metadata.Headers],
- IsChange = true,
+                IsChange = true,
                 Problems = ChangeProblems,
             },
             http => HandleMutationAsync(http, route, metadata, change)
@@ -332,16 +332,17 @@ internal sealed class ApiRouteTable(
     ) =>
         MapRawMutation(
             route,
-            new RouteMetadata(AccessLevel.Write, summary)
-            {
-                Query = [.. query, AcceptQuery],
-                Headers = headers,
-            },
+            new RouteMetadata(AccessLevel.Write, summary) { Query = [.. query, AcceptQuery], Headers = headers },
             async request =>
             {
                 var report = WarnIfRestoring(await change(request));
                 if (request.WantsReview)
-                    request.Announce(StackChangeReviewer.Review(report, hasStackETag: route.Path.StartsWith(StackApi.Get.Path, StringComparison.Ordinal)));
+                    request.Announce(
+                        StackChangeReviewer.Review(
+                            report,
+                            hasStackETag: route.Path.StartsWith(StackApi.Get.Path, StringComparison.Ordinal)
+                        )
+                    );
                 return ChangeResponseMapper.ToResponse(report, request.WantsMinimum);
             }
         );

@@ -1,7 +1,6 @@
-using Gantry.Client.Routes;
-using Gantry.Client;
 using System.Diagnostics;
-using System.Text.Json;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Model.Api;
 
@@ -66,7 +65,11 @@ internal static class ChangeResponseMapper
             groups.Add(new(WarningGroup.Status, [$"{reason} {unchanged.Advice}".TrimEnd()]));
         var body = ToBody(report, groups, isMinimal);
         var status = report is { DeploymentId: null, BuildingCommit: null } ? 200 : 202;
-        return ApiResponse.FromJson(body) with { Status = status, Progress = FindProgress(report, body.Plan.Stack)?.Path };
+        return ApiResponse.FromJson(body) with
+        {
+            Status = status,
+            Progress = FindProgress(report, body.Plan.Stack)?.Path,
+        };
     }
 
     private static ApiRequest<ChangeProgress>? FindProgress(StackChangeReport report, string stack)

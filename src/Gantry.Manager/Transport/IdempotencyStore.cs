@@ -40,7 +40,9 @@ internal sealed class IdempotencyStore(StateStore store, DataKeyCipher cipher, T
         var hook = new RequestCommitHook((tx, result) => AddRecord(tx, name, fingerprint, result));
         var response = await hook.RunAsync(change);
         if (hook.HasCommitted && response.Body.Length <= MaxResponseBytes)
-            _unsaved.Writer.TryWrite((name, new SavedResponse(fingerprint, response.Status, response.Body) { Progress = response.Progress }));
+            _unsaved.Writer.TryWrite(
+                (name, new SavedResponse(fingerprint, response.Status, response.Body) { Progress = response.Progress })
+            );
         return response;
     }
 
@@ -129,6 +131,10 @@ internal sealed class IdempotencyStore(StateStore store, DataKeyCipher cipher, T
             throw ApiProblemFactory.CreateAlreadyApplied();
         var saved = JsonSerializer.Deserialize(cipher.Open(record.Sealed), ApiJsonContext.Default.SavedResponse)!;
         return saved.Fingerprint == fingerprint
-            ? new ApiResponse(saved.Status, saved.Body ?? throw ApiProblemFactory.CreateAlreadyApplied()) { Progress = saved.Progress } : throw ApiProblemFactory.CreateKeyReused(key);
+            ? new ApiResponse(saved.Status, saved.Body ?? throw ApiProblemFactory.CreateAlreadyApplied())
+            {
+                Progress = saved.Progress,
+            }
+            : throw ApiProblemFactory.CreateKeyReused(key);
     }
 }

@@ -1,6 +1,6 @@
-using Gantry.Client;
 using System.Security.Cryptography;
 using System.Text;
+using Gantry.Client;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;

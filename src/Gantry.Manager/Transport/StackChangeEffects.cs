@@ -18,7 +18,15 @@ internal static class StackChangeEffects
             DeploymentTrigger.Stop => DescribeStop(tried, plan),
             DeploymentTrigger.Start => [Wording.Describe(ListChanged(plan), "starts", "start")],
             DeploymentTrigger.Remove => DescribePlan(plan),
-            DeploymentTrigger.Deploy or DeploymentTrigger.Update or DeploymentTrigger.Rollback or DeploymentTrigger.Unrecognized or _ =>
+            DeploymentTrigger.Deploy or DeploymentTrigger.Update when tried.After.FindStack(plan.Stack)!.IsStopped =>
+            [
+                $"{plan.Stack} stays stopped, and has the change when it starts.",
+            ],
+            DeploymentTrigger.Deploy
+            or DeploymentTrigger.Update
+            or DeploymentTrigger.Rollback
+            or DeploymentTrigger.Unrecognized
+            or _ =>
             [
                 DescribeRollback(tried.After, deployment),
                 .. DescribePlan(plan),
@@ -44,7 +52,9 @@ internal static class StackChangeEffects
 
     private static string DescribeRestart(Deployment deployment, StackChangePlan plan)
     {
-        var tasks = plan.Services.Where(service => service.Service == deployment.Service).Sum(service => service.Tasks.Count);
+        var tasks = plan
+            .Services.Where(service => service.Service == deployment.Service)
+            .Sum(service => service.Tasks.Count);
         var name = $"{deployment.Stack}_{deployment.Service}";
         return tasks == 0
             ? $"{name} has no task to restart."
@@ -79,10 +89,18 @@ internal static class StackChangeEffects
                 [.. plan.Volumes.Where(volume => volume.Kind == PlannedChangeType.Remove).Select(volume => volume.Name)]
             ),
             Wording.Describe(ListServices(plan, PlannedChangeType.Remove), "is removed", "are removed"),
-            Wording.Enumerate("These routes and ports are no longer served", plan.RemovedEndpoints ?? []),
-            Wording.Describe(ListServices(plan, PlannedChangeType.Replace), "gets new containers", "get new containers"),
+            Wording.Enumerate("These are no longer served", plan.RemovedEndpoints ?? []),
+            Wording.Describe(
+                ListServices(plan, PlannedChangeType.Replace),
+                "gets new containers",
+                "get new containers"
+            ),
             Wording.Describe(ListServices(plan, PlannedChangeType.Create), "is created", "are created"),
-            Wording.Describe(ListServices(plan, PlannedChangeType.Update), "is updated in place", "are updated in place"),
+            Wording.Describe(
+                ListServices(plan, PlannedChangeType.Update),
+                "is updated in place",
+                "are updated in place"
+            ),
         ];
 
     private static string? DescribeLastRelease(TriedChange tried, Deployment deployment)
@@ -93,7 +111,11 @@ internal static class StackChangeEffects
         var isAmendment = tried.After.FindNewestRevision(deployment.Stack) is { IsAmendment: true };
         if (ListWaitingServices(tried.Before, deployment) is [_, ..] waiting)
             return $"{subject} still waits for {Wording.List(waiting)}. "
-                + (isAmendment ? "This change is deployed together with it, and is undone with it if it fails." : "This change takes its place.");
+                + (
+                    isAmendment
+                        ? "This change is deployed together with it, and is undone with it if it fails."
+                        : "This change takes its place."
+                );
         if (last.State != DeploymentState.Failed || !isAmendment)
             return null;
         return tried.Before.FindStack(deployment.Stack)!.IsRolledBack()

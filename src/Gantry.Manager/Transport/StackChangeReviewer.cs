@@ -35,7 +35,8 @@ internal static class StackChangeReviewer
             return new(change.Dangers is null ? ChangeRisk.None : ChangeRisk.Disruption, []);
         if (report.Tried!.After.FindStack(deployment.Stack) is { IsRemoved: true })
             return ChangeReview.Destructive(deployment.Stack);
-        var isDisruptive = change.Dangers is not null || (!report.IsRoutine && Disrupts(report.Tried, change, deployment));
+        var isDisruptive =
+            change.Dangers is not null || (!report.IsRoutine && Disrupts(report.Tried, change, deployment));
         return new(isDisruptive ? ChangeRisk.Disruption : ChangeRisk.None, []);
     }
 
@@ -46,8 +47,10 @@ internal static class StackChangeReviewer
             DeploymentTrigger.Scale => deployment.Replicas == 0,
             DeploymentTrigger.Start => change.Warnings.Count > 0,
             DeploymentTrigger.Stop or DeploymentTrigger.Remove or DeploymentTrigger.Rollback => true,
-            DeploymentTrigger.Deploy or DeploymentTrigger.Update or DeploymentTrigger.Unrecognized or _ =>
-                TakesAway(change.Plan) || StackChangeEffects.ListWaitingServices(tried.Before, deployment).Count > 0,
+            DeploymentTrigger.Deploy or DeploymentTrigger.Update or DeploymentTrigger.Unrecognized or _ => TakesAway(
+                change.Plan
+            )
+                || StackChangeEffects.ListWaitingServices(tried.Before, deployment).Count > 0,
         };
 
     private static bool TakesAway(StackChangePlan plan) =>
@@ -61,7 +64,10 @@ internal static class StackChangeReviewer
         {
             StackChangeOutcome.Unchanged { Reason: { } reason } => [reason],
             StackChangeOutcome.Unchanged unchanged => [$"No service of {unchanged.Stack} changes."],
-            StackChangeOutcome.CommandStarted command => [$"The command runs in a new container of {command.Run.Stack}."],
+            StackChangeOutcome.CommandStarted command =>
+            [
+                $"The command runs in a new container of {command.Run.Stack}.",
+            ],
             _ => [],
         };
 
@@ -71,11 +77,16 @@ internal static class StackChangeReviewer
             .. from groups in report.GroupWarnings()
             let messages = groups
                 .Messages.Except(report.Review.Effects)
-                .Where(message => !report.Outcome.Dangers.Any(danger => message.EndsWith(danger.Describe(), StringComparison.Ordinal)))
+                .Where(message =>
+                    !report.Outcome.Dangers.Any(danger => message.EndsWith(danger.Describe(), StringComparison.Ordinal))
+                )
                 .Select(RemoveAcceptAdvice)
                 .ToList()
             where messages.Count > 0
-            select groups with { Messages = messages },
+            select groups with
+            {
+                Messages = messages,
+            },
         ];
 
     /// <summary>A warning that names the option does so after the sentences that describe the problem.</summary>

@@ -1,5 +1,5 @@
-using Gantry.Model.Json;
 using System.Text.Json.Serialization;
+using Gantry.Model.Json;
 
 namespace Gantry.Model.Api;
 
@@ -31,7 +31,8 @@ public sealed record ChangeReview(ChangeRisk Risk, IReadOnlyList<string> Effects
 
     public static ChangeReview Harmless(params IEnumerable<string?> effects) => Create(ChangeRisk.None, effects);
 
-    public static ChangeReview Disruptive(params IEnumerable<string?> effects) => Create(ChangeRisk.Disruption, effects);
+    public static ChangeReview Disruptive(params IEnumerable<string?> effects) =>
+        Create(ChangeRisk.Disruption, effects);
 
     /// <param name="subject">The name of what is lost.</param>
     public static ChangeReview Destructive(string subject, params IEnumerable<string?> effects) =>

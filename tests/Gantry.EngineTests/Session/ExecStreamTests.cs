@@ -158,7 +158,9 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
         await new ExecFrame(ExecChannel.Stdin, "touch /tmp/unfinished"u8.ToArray()).WriteToAsync(client, Ct);
 
         await client.DisposeAsync();
-        await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await running.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
 
         var wait = "for i in $(seq 300); do test -e /tmp/ended && break; sleep 0.1; done; ls /tmp";
         var files = await ExecAsync(task, new ExecRequest(["sh", "-c", wait]), _ => Task.CompletedTask);

@@ -6,6 +6,7 @@ using Gantry.Model.Deployments;
 using Gantry.Model.Secrets;
 using Gantry.Model.Tasks;
 using Gantry.SimulatedTests.Simulation;
+using Gantry.SimulatedTests.Sources;
 
 namespace Gantry.SimulatedTests.Stacks;
 
@@ -44,7 +45,7 @@ public sealed class ChangeProgressTests
     [Fact]
     public async Task A_canary_waits_with_its_next_step_and_its_abort_succeeds_with_the_earlier_version()
     {
-        const string Canary = "strategy: canary, steps: [{replicas: 1}]";
+        const string Canary = "strategy: canary, steps: [{percent: 30}]";
         await using var cluster = await VersionedApp.StartClusterAsync();
         await cluster.DeployAsync("shop", VersionedApp.Compose("v1", release: Canary));
         await cluster.DeployAsync("shop", VersionedApp.Compose("v2", release: Canary));
@@ -55,7 +56,9 @@ public sealed class ChangeProgressTests
         var end = await FollowAsync(cluster, DeploymentApi.GetProgress.Bind("shop").WithQuery("aborted", true));
 
         Assert.Equal((ChangeProgressState.Running, "Promote"), (waiting.State, waiting.NextStep!.Action!.Label));
-        Assert.Contains(variable.Effects, effect => effect.Contains("revision 2 still waits for web", StringComparison.Ordinal));
+        Assert.Contains(variable.Effects, effect =>
+            effect.Contains("revision 2 still waits for web", StringComparison.Ordinal)
+        );
         Assert.Equal(ChangeProgressState.Succeeded, end.State);
         Assert.Equal(["1 v1", "2 v1", "3 v1"], cluster.ListVersions());
     }
@@ -66,14 +69,18 @@ public sealed class ChangeProgressTests
         await using var cluster = await TestCluster.StartAsync();
         cluster.StartedOrEnded += container =>
             container.Node.Kernel.Ports[container.Details.State.Pid] = new TaskPorts { Listening = [8080] };
-        await cluster.DeployAsync("shop", "services: {web: {image: sim:runs, x-gantry: {release: {progress_deadline: 20s}}}}");
+        await cluster.DeployAsync(
+            "shop",
+            "services: {web: {image: sim:runs, x-gantry: {release: {progress_deadline: 20s}}}}"
+        );
 
         await Assert.ThrowsAsync<ApiException>(() => cluster.CallAsync(Add("shop.test", port: null).AsReview()));
         Assert.Equal(ChangeProgressState.Failed, await AddAsync("shop.test", 80));
         Assert.Equal(ChangeProgressState.Succeeded, await AddAsync("shop.test", 8080));
         Assert.Equal(ChangeProgressState.Succeeded, await AddAsync("www.shop.test", port: null));
 
-        static ApiRequest<StackChangeResponse> Add(string host, int? port) => StackApi.Edit.Bind("shop", new("web", new(host, port)));
+        static ApiRequest<StackChangeResponse> Add(string host, int? port) =>
+            StackApi.Edit.Bind("shop", new("web", new(host, port)));
 
         async Task<ChangeProgressState> AddAsync(string host, int? port)
         {
@@ -86,8 +93,13 @@ public sealed class ChangeProgressTests
     public async Task The_removal_of_the_internal_CA_says_that_it_is_replaced()
     {
         await using var cluster = await TestCluster.StartAsync();
-        await cluster.DeployAsync("shop", "services: {web: {image: sim:runs, x-gantry: {ingress: {host: shop.test, port: 80, tls: internal}}}}");
-        await cluster.AdvanceUntilAsync(() => cluster.Nodes[0].State!.FindCertificate("internal:shop.test") is not null);
+        await cluster.DeployAsync(
+            "shop",
+            "services: {web: {image: sim:runs, x-gantry: {ingress: {host: shop.test, port: 80, tls: internal}}}}"
+        );
+        await cluster.AdvanceUntilAsync(() =>
+            cluster.Nodes[0].State!.FindCertificate("internal:shop.test") is not null
+        );
 
         var review = await cluster.CallAsync(IngressApi.RemoveCertificate.Bind("internal-ca").AsReview());
 
@@ -109,10 +121,51 @@ public sealed class ChangeProgressTests
         await ExpectAsync("three", "worker");
 
         async Task ExpectAsync(string node, string role) =>
-            Assert.Equal(ChangeProgressState.Succeeded, (await FollowAsync(cluster, NodeApi.GetRoleProgress.Bind(node).WithQuery("role", role))).State);
+            Assert.Equal(
+                ChangeProgressState.Succeeded,
+                (await FollowAsync(cluster, NodeApi.GetRoleProgress.Bind(node).WithQuery("role", role))).State
+            );
     }
 
-    internal static async Task<ChangeProgress> FollowAsync(TestCluster cluster, ApiRequest<ChangeProgress> request)
+    [Theory]
+    [InlineData("v2", ChangeProgressState.Succeeded)]
+    [InlineData("broken", ChangeProgressState.Failed)]
+    public async Task A_commit_is_followed_from_its_build_to_its_end(string version, ChangeProgressState expected)
+    {
+        await using var shop = await BuiltShop.StartAsync();
+        await shop.Cluster.RunAsync(shop.Follow);
+        await shop.Cluster.RunAsync("source pause shop");
+        await shop.PushAsync(version);
+
+        var commit = (await shop.Cluster.CallAsync(SourceApi.Sync.Bind("shop"))).BuildingCommit;
+        var end = await FollowAsync(shop.Cluster, SourceApi.GetProgress.Bind("shop").WithQuery("commit", commit));
+
+        Assert.Equal(expected, end.State);
+        Assert.Equal([expected == ChangeProgressState.Succeeded ? version : "v1"], shop.ListVersions());
+    }
+
+    [Fact]
+    public async Task The_refusal_without_a_builder_offers_to_let_the_only_node_build()
+    {
+        await using var shop = await BuiltShop.StartAsync();
+        await shop.Cluster.RunAsync("node update one --label-rm gantry.build");
+        var follow = SourceApi.Put.Bind("shop", new(new(shop.Git.GetUrl()))).AsReview();
+
+        var action = (await Assert.ThrowsAsync<ApiException>(() => shop.Cluster.CallAsync(follow))).NextStep!.Action!;
+        var label = new ApiRequest<NodeItem>(new(action.Method!), action.Path)
+        {
+            Body = Encoding.UTF8.GetBytes(action.Body!),
+        };
+
+        Assert.True(action.IsPreparation);
+        Assert.Equal(ChangeRisk.Disruption, (await shop.Cluster.CallAsync(label.AsReview())).Risk);
+        await shop.Cluster.CallAsync(label);
+        Assert.Contains((await shop.Cluster.CallAsync(follow)).Effects, effect =>
+            effect.Contains("builds web", StringComparison.Ordinal)
+        );
+    }
+
+    private static async Task<ChangeProgress> FollowAsync(TestCluster cluster, ApiRequest<ChangeProgress> request)
     {
         const int MaxPolls = 600;
         var progress = await cluster.CallAsync(request);

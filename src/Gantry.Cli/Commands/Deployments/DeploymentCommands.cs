@@ -79,7 +79,8 @@ internal static class DeploymentCommands
             .With(deployment, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var changed = await ChangeEffects.SendAsync(context, 
+                var changed = await ChangeEffects.SendAsync(
+                    context,
                     DeploymentApi.Control(action).Bind(context.Get(deployment)),
                     ct
                 );

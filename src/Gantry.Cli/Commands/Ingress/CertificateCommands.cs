@@ -59,7 +59,8 @@ internal static class CertificateCommands
                 {
                     Labels = LabelOption.Parse(context.GetAll(labels)),
                 };
-                var item = await ChangeEffects.SendAsync(context, 
+                var item = await ChangeEffects.SendAsync(
+                    context,
                     IngressApi.PutCertificate.Bind(context.Get(name), request).Expect(isNew),
                     ct
                 );

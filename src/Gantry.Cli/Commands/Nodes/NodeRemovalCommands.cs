@@ -28,7 +28,8 @@ internal static class NodeRemovalCommands
                 async name =>
                 {
                     var node = await NodeNameResolver.ResolveAsync(context, name, ct);
-                    var removed = await ChangeEffects.SendAsync(context, 
+                    var removed = await ChangeEffects.SendAsync(
+                        context,
                         NodeApi.Remove.Bind(node).WithQuery("force", context.Get(force)),
                         ct
                     );

@@ -19,7 +19,8 @@ internal static class NodeRebootCommand
             .With(node, force, shared.Common.Detach, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var operation = await ChangeEffects.SendAsync(context, 
+                var operation = await ChangeEffects.SendAsync(
+                    context,
                     NodeApi.Reboot.Bind(
                         await NodeNameResolver.ResolveAsync(context, context.Get(node), ct),
                         new RebootRequest(context.Get(force))

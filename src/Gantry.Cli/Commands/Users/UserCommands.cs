@@ -330,7 +330,8 @@ internal static class UserCommands
             .With(name, roles, allow, ssoGroups, labels, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var item = await ChangeEffects.SendAsync(context, 
+                var item = await ChangeEffects.SendAsync(
+                    context,
                     UserApi
                         .PutGroup.Bind(
                             context.Get(name),

@@ -1,9 +1,9 @@
-using Gantry.Model.Stacks;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Sources;
+using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Deployments;
 
@@ -11,7 +11,12 @@ namespace Gantry.Manager.Features.Deployments;
 internal static class DeploymentProgressMapper
 {
     /// <param name="isAborted">Whether the reader has aborted it, and so waits for the earlier version.</param>
-    public static ChangeProgress ToProgress(Snapshot state, Deployment deployment, Caller reader, bool isAborted = false)
+    public static ChangeProgress ToProgress(
+        Snapshot state,
+        Deployment deployment,
+        Caller reader,
+        bool isAborted = false
+    )
     {
         while (!isAborted && FindHeir(state, deployment) is { } heir)
             deployment = heir;
@@ -21,7 +26,11 @@ internal static class DeploymentProgressMapper
         // The reasons quote containers, and only the deployment itself can be masked for a viewer.
         return reader.GetAccessLevel(deployment.Stack) >= AccessLevel.Write
             ? progress
-            : progress with { Problems = [], NextStep = null };
+            : progress with
+            {
+                Problems = [],
+                NextStep = null,
+            };
     }
 
     private static ChangeProgress Describe(Snapshot state, Deployment deployment) =>
@@ -40,7 +49,10 @@ internal static class DeploymentProgressMapper
                 ChangeProgressState.Failed,
                 $"Another change of {GetSubject(deployment)} has taken the place of this one."
             ),
-            DeploymentState.Failed or DeploymentState.Unrecognized or _ => new(ChangeProgressState.Failed, DescribeFailure(state, deployment))
+            DeploymentState.Failed or DeploymentState.Unrecognized or _ => new(
+                ChangeProgressState.Failed,
+                DescribeFailure(state, deployment)
+            )
             {
                 Problems = [.. ListReasons(deployment).Distinct()],
                 NextStep = FindRemedy(state, deployment),
@@ -59,7 +71,9 @@ internal static class DeploymentProgressMapper
             .FirstOrDefault(other => other.Service is null || other.Service == deployment.Service);
         if (next?.Kind != deployment.Kind)
             return null;
-        var isAmendment = next.Kind == DeploymentTrigger.Deploy && state.FindStackRevision(next.Stack, next.ToRevision) is { IsAmendment: true };
+        var isAmendment =
+            next.Kind == DeploymentTrigger.Deploy
+            && state.FindStackRevision(next.Stack, next.ToRevision) is { IsAmendment: true };
         return isAmendment || next.Kind == DeploymentTrigger.Scale ? next : null;
     }
 
@@ -117,7 +131,8 @@ internal static class DeploymentProgressMapper
         if (deployment.KeptChanges.Count > 0 || !IsLatest(state, deployment))
             return false;
         return deployment.Service is { } service
-            ? deployment.Kind == DeploymentTrigger.Update && state.FindService(deployment.Stack, service) is { IsRollingBack: true }
+            ? deployment.Kind == DeploymentTrigger.Update
+                && state.FindService(deployment.Stack, service) is { IsRollingBack: true }
             : deployment.Kind == DeploymentTrigger.Deploy && state.FindStack(deployment.Stack)?.IsRolledBack() is true;
     }
 
@@ -146,7 +161,9 @@ internal static class DeploymentProgressMapper
     {
         if (deployment.AllowedActions.Contains(RolloutAction.Resume))
             return NextSteps.ResumeDeployment($"{deployment.Id}");
-        return deployment.AllowedActions.Contains(RolloutAction.Promote) ? NextSteps.PromoteDeployment($"{deployment.Id}") : null;
+        return deployment.AllowedActions.Contains(RolloutAction.Promote)
+            ? NextSteps.PromoteDeployment($"{deployment.Id}")
+            : null;
     }
 
     private static NextStep? FindRemedy(Snapshot state, Deployment deployment)
@@ -164,10 +181,15 @@ internal static class DeploymentProgressMapper
     }
 
     private static NextStep? ShowLogs(Deployment deployment) =>
-        (deployment.FailedService ?? deployment.Service) is { } service ? NextSteps.ShowLogs($"{deployment.Stack}_{service}") : null;
+        (deployment.FailedService ?? deployment.Service) is { } service
+            ? NextSteps.ShowLogs($"{deployment.Stack}_{service}")
+            : null;
 
     private static bool IsLatest(Snapshot state, Deployment deployment) =>
-        state.GetDeployments(deployment.Stack).LastOrDefault(other => other.Service is null || other.Service == deployment.Service)?.Id == deployment.Id;
+        state
+            .GetDeployments(deployment.Stack)
+            .LastOrDefault(other => other.Service is null || other.Service == deployment.Service)
+            ?.Id == deployment.Id;
 
     private static string GetSubject(Deployment deployment) =>
         deployment.Service is null ? deployment.Stack : $"{deployment.Stack}_{deployment.Service}";

@@ -1,8 +1,8 @@
-using Gantry.Model.Api;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
+using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 
 namespace Gantry.Manager.Features.Deployments;
@@ -64,16 +64,26 @@ internal sealed class DeploymentRoutes(StateStore store, TimeProvider time, Roll
             ("aborted", "If true, the return to the earlier version counts as the success.")
         );
         foreach (var (action, summary) in Actions)
-            routes.MapMutation(DeploymentApi.Control(action), new RouteMetadata(AccessLevel.Write, summary), request => ControlAsync(request, action));
+            routes.MapMutation(DeploymentApi.Control(action), new RouteMetadata(AccessLevel.Write, summary), request =>
+                ControlAsync(request, action)
+            );
     }
 
     private async Task<Deployment> ControlAsync(MutatingApiRequest request, RolloutAction action)
     {
         var id = store.Current.ResolveDeployment(request.Http.GetRouteText("deployment")).Id;
-        var (deployment, services) = await changeRollout.RunAsync(id, action, request.StackCondition, request.Context, request.Aborted);
+        var (deployment, services) = await changeRollout.RunAsync(
+            id,
+            action,
+            request.StackCondition,
+            request.Context,
+            request.Aborted
+        );
         request.Announce(Review(action, services));
         if (action != RolloutAction.Pause)
-            request.ReportProgressAt(DeploymentApi.GetProgress.Bind($"{id}").WithQuery("aborted", action == RolloutAction.Abort));
+            request.ReportProgressAt(
+                DeploymentApi.GetProgress.Bind($"{id}").WithQuery("aborted", action == RolloutAction.Abort)
+            );
         return deployment;
     }
 

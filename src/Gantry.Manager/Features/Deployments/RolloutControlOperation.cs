@@ -38,8 +38,11 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
         if (condition.Check(deployment.Stack, tx.State.FindStack(deployment.Stack)) is { } conflict)
             throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         if (deployment.State != DeploymentState.Running)
-            throw ApiProblemFactory.CreateRefused(
-                $"Deployment {id.Value.Shown} of {deployment.Stack} has already {Format(deployment.State)}.").WithNextStep(NextSteps.RollBackStack(deployment.Stack));
+            throw ApiProblemFactory
+                .CreateRefused(
+                    $"Deployment {id.Value.Shown} of {deployment.Stack} has already {Format(deployment.State)}."
+                )
+                .WithNextStep(NextSteps.RollBackStack(deployment.Stack));
 
         var changed = tx
             .State.GetServices(deployment.Stack)

@@ -44,7 +44,13 @@ internal sealed class IngressApiRoutes(
             async request =>
             {
                 request.RejectPrecondition("A certificate");
-                var stored = await storeCertificate.RunAsync(request.Http.GetRouteText("name"), request.ReadBody(), request.ExistenceCondition, request.Context, request.Aborted);
+                var stored = await storeCertificate.RunAsync(
+                    request.Http.GetRouteText("name"),
+                    request.ReadBody(),
+                    request.ExistenceCondition,
+                    request.Context,
+                    request.Aborted
+                );
                 request.Announce(IngressReviews.ForStoredCertificate(store.Current, stored));
                 return IngressItemMapper.ToItem(stored);
             }
@@ -55,7 +61,11 @@ internal sealed class IngressApiRoutes(
             async request =>
             {
                 request.RejectPrecondition("A certificate");
-                var removed = await removeCertificate.RunAsync(request.Http.GetRouteText("name"), request.Context, request.Aborted);
+                var removed = await removeCertificate.RunAsync(
+                    request.Http.GetRouteText("name"),
+                    request.Context,
+                    request.Aborted
+                );
                 request.Announce(IngressReviews.ForRemovedCertificate(store.Current, removed));
                 return IngressItemMapper.ToItem(removed);
             }
@@ -81,7 +91,7 @@ internal sealed class IngressApiRoutes(
                         request.Aborted
                     );
                     request.Announce(IngressReviews.ForPause(service));
- return ServiceItemMapper.ToItem(store.Current, service);
+                    return ServiceItemMapper.ToItem(store.Current, service);
                 }
             );
         }

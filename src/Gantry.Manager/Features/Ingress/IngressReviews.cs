@@ -12,9 +12,13 @@ internal static class IngressReviews
     /// <param name="service">After the change.</param>
     public static ChangeReview ForPause(Service service)
     {
-        var routes = Wording.List([.. service.Spec.Ingress.SelectMany(route => route.Claims).Select(claim => claim.TrimEnd('/'))]);
+        var routes = Wording.List([
+            .. service.Spec.Ingress.SelectMany(route => route.Claims).Select(claim => claim.TrimEnd('/')),
+        ]);
         return service.IsIngressPaused
-            ? ChangeReview.Disruptive($"Requests for {routes} no longer reach {service.FullName}. They wait for up to 30 s, and then get the status 503.")
+            ? ChangeReview.Disruptive(
+                $"Requests for {routes} no longer reach {service.FullName}. They wait for up to 30 s, and then get the status 503."
+            )
             : ChangeReview.Harmless($"Requests for {routes} reach {service.FullName} again.");
     }
 
@@ -49,8 +53,10 @@ internal static class IngressReviews
             IngressCertificateSource.Acme or IngressCertificateSource.Internal => ChangeReview.Disruptive(
                 $"The certificate {name} is deleted. No route shows it."
             ),
-            IngressCertificateSource.File or IngressCertificateSource.AcmeAccount or IngressCertificateSource.Unrecognized or _ =>
-                ChangeReview.Destructive(name, $"{name} and its private key are deleted for good."),
+            IngressCertificateSource.File
+            or IngressCertificateSource.AcmeAccount
+            or IngressCertificateSource.Unrecognized
+            or _ => ChangeReview.Destructive(name, $"{name} and its private key are deleted for good."),
         };
     }
 
@@ -61,7 +67,11 @@ internal static class IngressReviews
             name,
             $"The CA {name} is deleted for good, and a new one takes its place.",
             "Clients that trust the present CA refuse the certificates of the new one, until you give them that.",
-            Wording.Describe([.. signed.SelectMany(certificate => certificate.Hosts).Distinct()], "gets a certificate of the new CA", "get certificates of the new CA")
+            Wording.Describe(
+                [.. signed.SelectMany(certificate => certificate.Hosts).Distinct()],
+                "gets a certificate of the new CA",
+                "get certificates of the new CA"
+            )
         );
     }
 

@@ -1,5 +1,5 @@
-using Gantry.Model.Certificates;
 using Gantry.Manager.State;
+using Gantry.Model.Certificates;
 using Gantry.Model.Ingress;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
@@ -37,7 +37,11 @@ internal static class IngressRouteValidator
     // What a stack has been deployed with stays valid: a proxy in front may not check the name.
     private static IEnumerable<string> ValidateHosts(Snapshot state, string stack, IngressRoute route)
     {
-        if (route.Tls is null || state.FindCertificate(route.Tls) is not { Source: IngressCertificateSource.File, Hosts: [_, ..] } certificate)
+        if (
+            route.Tls is null
+            || state.FindCertificate(route.Tls)
+                is not { Source: IngressCertificateSource.File, Hosts: [_, ..] } certificate
+        )
             return [];
         var deployed = state
             .GetRevisions(stack)

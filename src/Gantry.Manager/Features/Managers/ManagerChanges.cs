@@ -1,8 +1,8 @@
-using Gantry.Model.Api;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
@@ -40,7 +40,7 @@ internal sealed class ManagerChanges(ChangeContext change, Func<NodeId, bool> is
             && !hasExternalEtcd
             && _state.Nodes.FirstOrDefault(n => n.IsManager && !isReachable(n.Id)) is { } dead
         )
-            {
+        {
             NextStep = NextSteps.DemoteNode(dead.Name);
             return $"Manager {dead.Name} is unreachable, and must be started or demoted before you add another.";
         }

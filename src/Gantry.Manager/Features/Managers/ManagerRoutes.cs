@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Http;
 using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Manager.BlobStorage;
@@ -8,6 +7,7 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Managers;
 
@@ -27,18 +27,22 @@ internal sealed class ManagerRoutes(
         MapChange(
             routes,
             ClusterApi.Promote,
- ManagerItem.Follower,
+            ManagerItem.Follower,
             "Starts to turn workers into managers.",
             (changes, nodes) => changes.Promote(nodes, local.PeerUrl is { } url ? new Uri(url).Port : null),
             local.FindPromotionProblem
         );
-        MapChange(routes, ClusterApi.Demote, ManagerProgressMapper.Worker, "Starts to turn managers into workers.", (changes, nodes) =>
-            changes.Demote(nodes) ?? FindUncopiedImages(nodes)
+        MapChange(
+            routes,
+            ClusterApi.Demote,
+            ManagerProgressMapper.Worker,
+            "Starts to turn managers into workers.",
+            (changes, nodes) => changes.Demote(nodes) ?? FindUncopiedImages(nodes)
         );
         MapChange(
             routes,
             ClusterApi.TransferLeader,
- ManagerItem.Leader,
+            ManagerItem.Leader,
             "Asks the leader to hand over to another manager.",
             (changes, nodes) =>
                 nodes is not [var node] ? "Name exactly one node."
@@ -82,8 +86,14 @@ internal sealed class ManagerRoutes(
         {
             null or ManagerItem.Follower => ManagerProgressMapper.ForPromotion(node.Name, manager),
             ManagerItem.Leader => ManagerProgressMapper.ForTransfer(node.Name, manager, isSuccessor),
-            ManagerProgressMapper.Worker => ManagerProgressMapper.ForDemotion(node.Name, manager, state.FindMember(node.Id)?.Phase),
-            var other => throw ApiProblemFactory.CreateInvalidRequest($"'{other}' is not a role: use follower, leader or worker."),
+            ManagerProgressMapper.Worker => ManagerProgressMapper.ForDemotion(
+                node.Name,
+                manager,
+                state.FindMember(node.Id)?.Phase
+            ),
+            var other => throw ApiProblemFactory.CreateInvalidRequest(
+                $"'{other}' is not a role: use follower, leader or worker."
+            ),
         };
         return progress with { Problems = manager?.Problem is { } problem ? [problem] : [], Page = "managers" };
     }
@@ -97,8 +107,8 @@ internal sealed class ManagerRoutes(
     private void MapChange(
         ApiRouteTable routes,
         ApiRoute<ManagerSelection, ManagerSelection> route,
- string role,
- string summary,
+        string role,
+        string summary,
         Func<ManagerChanges, List<Node>, string?> apply,
         Func<string?>? findProblem = null
     ) =>
@@ -108,7 +118,7 @@ internal sealed class ManagerRoutes(
 
     private async Task<ManagerSelection> ChangeAsync(
         MutatingApiRequest<ManagerSelection> request,
- string role,
+        string role,
         Func<ManagerChanges, List<Node>, string?> apply,
         Func<string?>? findProblem
     )
@@ -128,7 +138,9 @@ internal sealed class ManagerRoutes(
                     local.HasExternalEtcd
                 );
                 if (apply(changes, nodes) is { } problem)
-                    throw new ApiProblemException(ApiProblemFactory.CreateRefused(problem).Problem.WithNextStep(changes.NextStep));
+                    throw new ApiProblemException(
+                        ApiProblemFactory.CreateRefused(problem).Problem.WithNextStep(changes.NextStep)
+                    );
                 var changed = new ManagerSelection([.. nodes.Select(node => node.Name)])
                 {
                     Warnings = changes.Warnings is [] ? null : changes.Warnings,

@@ -1,8 +1,8 @@
-using Gantry.Manager.Features.Nodes;
 using System.Globalization;
 using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -60,7 +60,9 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
     private async Task<NodeOperationItem> RebootAsync(MutatingApiRequest<RebootRequest> request)
     {
         var name = request.Http.GetRouteText("node");
-        var item = await ChangeAsync(request, change => RebootHandler.Enqueue(change, change.Tx.State.ResolveNode(name), request.ReadBody().Force));
+        var item = await ChangeAsync(request, change =>
+            RebootHandler.Enqueue(change, change.Tx.State.ResolveNode(name), request.ReadBody().Force)
+        );
         if (request.WantsReview)
             request.Announce(NodeReviews.ForReboot(store.Current, store.Current.ResolveNode(name), time.GetUtcNow()));
         request.ReportProgressAt(OperationApi.GetProgress.Bind($"{item.Id}"));

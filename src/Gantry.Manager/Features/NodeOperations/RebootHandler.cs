@@ -56,16 +56,22 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
             .. state.Volumes.Where(volume => volume.Spec.SharedOn == node.Name).Select(volume => volume.Name),
         ];
         if (volumes.Count > 0 && !force)
-            throw ApiProblemFactory.CreateRefused(
-                $"Node {node.Name} has the data of {string.Join(", ", volumes)}, so the services that use it would be down during the reboot.").WithNextStep(NextSteps.ForceReboot(node.Name));
+            throw ApiProblemFactory
+                .CreateRefused(
+                    $"Node {node.Name} has the data of {string.Join(", ", volumes)}, so the services that use it would be down during the reboot."
+                )
+                .WithNextStep(NextSteps.ForceReboot(node.Name));
 
         if (
             !force
             && DrainOutcome.Simulate(state, node, isForced: false, change.Now).DescribeWaitingReplacement()
                 is { } waiting
         )
-            throw ApiProblemFactory.CreateRefused(
-                $"A reboot of {node.Name} would stop a task that cannot be replaced now. {waiting} Repair that service first if you can.").WithNextStep(NextSteps.ForceReboot(node.Name));
+            throw ApiProblemFactory
+                .CreateRefused(
+                    $"A reboot of {node.Name} would stop a task that cannot be replaced now. {waiting} Repair that service first if you can."
+                )
+                .WithNextStep(NextSteps.ForceReboot(node.Name));
 
         change.RecordEvent(
             NodeOperationEventType.RebootRequested,

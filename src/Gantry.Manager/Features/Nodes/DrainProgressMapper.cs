@@ -1,5 +1,5 @@
-using Gantry.Manager.Orchestration.Planning.Explaining;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Orchestration.Planning.Explaining;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
@@ -18,9 +18,16 @@ internal static class DrainProgressMapper
         var tasks = DrainBlockerFinder.Find(state, node.Id).ToList();
         var stopped = tasks.Count(task => task.IsGone);
         var leaving = tasks.Count - stopped;
-        var progress = leaving == 0
-            ? new ChangeProgress(ChangeProgressState.Succeeded, $"{node.Name} runs no tasks{DescribeStopped(stopped)}.")
-            : new ChangeProgress(ChangeProgressState.Running, $"{Wording.Count(leaving, "task")} must still leave {node.Name}{DescribeStopped(stopped)}.");
+        var progress =
+            leaving == 0
+                ? new ChangeProgress(
+                    ChangeProgressState.Succeeded,
+                    $"{node.Name} runs no tasks{DescribeStopped(stopped)}."
+                )
+                : new ChangeProgress(
+                    ChangeProgressState.Running,
+                    $"{Wording.Count(leaving, "task")} must still leave {node.Name}{DescribeStopped(stopped)}."
+                );
         return progress with { Problems = [.. tasks.Select(task => $"{task.Task}: {task.Why}")], Page = page };
     }
 

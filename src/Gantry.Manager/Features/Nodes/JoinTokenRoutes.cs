@@ -1,9 +1,9 @@
-using Gantry.Model.Nodes;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Nodes;
 
 namespace Gantry.Manager.Features.Nodes;
 
@@ -60,7 +60,11 @@ internal sealed class JoinTokenRoutes(
     {
         var id = store.Current.ResolveJoinToken(request.Http.GetRouteText("joinToken")).Id;
         var token = await joinTokens.RevokeAsync(id, GetPrecondition(request), request.Context, request.Aborted);
-        request.Announce(ChangeReview.Disruptive($"No further machine can join with the token {id.Value.Shown}. Those that have joined stay."));
+        request.Announce(
+            ChangeReview.Disruptive(
+                $"No further machine can join with the token {id.Value.Shown}. Those that have joined stay."
+            )
+        );
         return JoinTokenItemMapper.ToItem(token, time.GetUtcNow());
     }
 

@@ -1,6 +1,6 @@
-using Gantry.Manager.Orchestration.Schedule.Filters;
-using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
@@ -15,12 +15,20 @@ internal static class NodeReviews
     public static ChangeReview ForUpdate(Snapshot state, Node next, DateTimeOffset now)
     {
         var node = state.Find(next.Id) ?? next;
-        var drains = next.Availability == NodeAvailability.Drain && (node.Availability, node.IsDrainForced) != (next.Availability, next.IsDrainForced);
-        List<string?> risky = [.. drains ? DescribeDrain(state, node, now) : [], .. DescribeNewRules(state, node, next)];
+        var drains =
+            next.Availability == NodeAvailability.Drain
+            && (node.Availability, node.IsDrainForced) != (next.Availability, next.IsDrainForced);
+        List<string?> risky =
+        [
+            .. drains ? DescribeDrain(state, node, now) : [],
+            .. DescribeNewRules(state, node, next),
+        ];
         List<string?> effects = [.. risky, DescribeAvailability(state, node, next), .. DescribeSettings(node, next)];
         if (effects.TrueForAll(effect => effect is null))
             return ChangeReview.Harmless($"{node.Name} has these settings already.");
-        return risky.Exists(effect => effect is not null) ? ChangeReview.Disruptive(effects) : ChangeReview.Harmless(effects);
+        return risky.Exists(effect => effect is not null)
+            ? ChangeReview.Disruptive(effects)
+            : ChangeReview.Harmless(effects);
     }
 
     public static ChangeReview ForReboot(Snapshot state, Node node, DateTimeOffset now)
@@ -28,7 +36,11 @@ internal static class NodeReviews
         var outcome = DrainOutcome.Simulate(state, node, isForced: true, now);
         var isOnlyManager = node.IsManager && state.Nodes.Count(other => other.IsManager) == 1;
         return ChangeReview.Disruptive(
-            Wording.Describe(outcome.Stopped, $"is down until {node.Name} is back", $"are down until {node.Name} is back"),
+            Wording.Describe(
+                outcome.Stopped,
+                $"is down until {node.Name} is back",
+                $"are down until {node.Name} is back"
+            ),
             isOnlyManager ? $"{node.Name} is the only manager, so the API and the web UI are away meanwhile." : null,
             DescribeMoves(state, node, outcome),
             $"The machine of {node.Name} reboots once it has no tasks."
@@ -36,10 +48,7 @@ internal static class NodeReviews
     }
 
     public static ChangeReview ForLoss(Snapshot state, Node node) =>
-        ChangeReview.Disruptive(
-            $"{node.Name} counts as down at once.",
-            DescribeReplacements(state, node)
-        );
+        ChangeReview.Disruptive($"{node.Name} counts as down at once.", DescribeReplacements(state, node));
 
     public static ChangeReview ForRemoval(Snapshot state, Node node)
     {
@@ -70,7 +79,11 @@ internal static class NodeReviews
             .. plan.Volumes.Select(volume => volume.Describe()),
             plan.OtherObstacle,
             .. plan.Tasks,
-            Wording.Describe(staying, "keeps running there until it can be replaced", "keep running there until they can be replaced"),
+            Wording.Describe(
+                staying,
+                "keeps running there until it can be replaced",
+                "keep running there until they can be replaced"
+            ),
             DescribeMoves(state, node, outcome),
             $"{node.Name} gets no new tasks until it is uncordoned.",
         ];
@@ -111,7 +124,10 @@ internal static class NodeReviews
             let requirements = new LoadIndependentNodeRequirements(service.Spec.Placement)
             where requirements.MeetsConstraints(node) && !requirements.MeetsConstraints(next)
             select service.FullName;
-        yield return Wording.Enumerate($"The constraints of these services no longer allow {next.Name}, where they run", [.. unfit.Distinct()]);
+        yield return Wording.Enumerate(
+            $"The constraints of these services no longer allow {next.Name}, where they run",
+            [.. unfit.Distinct()]
+        );
     }
 
     private static bool MayBuild(Node node) => node.Labels.GetValueOrDefault(ClusterBuild.NodeLabel) == "true";
@@ -119,9 +135,14 @@ internal static class NodeReviews
     private static string?[] DescribeSettings(Node node, Node next) =>
         [
             next.Name == node.Name ? null : $"{node.Name} is renamed to {next.Name}.",
-            Wording.Enumerate($"{next.Name} gets these labels", [.. next.Labels.Except(node.Labels).Select(label => $"{label.Key}={label.Value}")]),
+            Wording.Enumerate(
+                $"{next.Name} gets these labels",
+                [.. next.Labels.Except(node.Labels).Select(label => $"{label.Key}={label.Value}")]
+            ),
             Wording.Enumerate($"{next.Name} loses these labels", [.. node.Labels.Keys.Except(next.Labels.Keys)]),
-            next.GpuSharing == node.GpuSharing ? null : $"Up to {Wording.Count(next.GpuSharing ?? 1, "task")} can use each GPU of {next.Name}.",
+            next.GpuSharing == node.GpuSharing
+                ? null
+                : $"Up to {Wording.Count(next.GpuSharing ?? 1, "task")} can use each GPU of {next.Name}.",
             next.Clones == node.Clones ? null : $"The refused clones of {next.Name} are forgotten.",
         ];
 }

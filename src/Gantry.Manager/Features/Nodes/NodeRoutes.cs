@@ -15,7 +15,7 @@ internal sealed class NodeRoutes(
     StateStore store,
     ServerRuntimeStatus server,
     NodeResourceUsageCache usages,
- TimeProvider time,
+    TimeProvider time,
     DeclareNodeLostOperation declareNodeLost,
     RemoveNodeOperation removeNode,
     UpdateNodeSettingsOperation updateNode
@@ -42,7 +42,10 @@ internal sealed class NodeRoutes(
             StackScopedRoleAccess.None,
             NodeApi.GetDrainProgress,
             "Returns how far the drain of a node has come, for a person.",
-            (http, _) => Task.FromResult(DrainProgressMapper.ToProgress(store.Current, store.Current.ResolveNode(http.GetRouteText("node"))))
+            (http, _) =>
+                Task.FromResult(
+                    DrainProgressMapper.ToProgress(store.Current, store.Current.ResolveNode(http.GetRouteText("node")))
+                )
         );
         routes.MapMutation(
             NodeApi.Update,
@@ -95,7 +98,12 @@ internal sealed class NodeRoutes(
 
     private async Task<NodeItem> DeclareLostAsync(MutatingApiRequest request)
     {
-        var node = await declareNodeLost.RunAsync(ResolveNodeId(request), GetPrecondition(request), request.Context, request.Aborted);
+        var node = await declareNodeLost.RunAsync(
+            ResolveNodeId(request),
+            GetPrecondition(request),
+            request.Context,
+            request.Aborted
+        );
         request.Announce(NodeReviews.ForLoss(store.Current, node));
         return ToResponse(request, node);
     }
@@ -111,8 +119,8 @@ internal sealed class NodeRoutes(
             request.Aborted
         );
         if (request.WantsReview)
- request.Announce(NodeReviews.ForRemoval(before, node));
- return ToResponse(request, node, [.. RemoveNodeOperation.FindWarnings(before, node)]);
+            request.Announce(NodeReviews.ForRemoval(before, node));
+        return ToResponse(request, node, [.. RemoveNodeOperation.FindWarnings(before, node)]);
     }
 
     private NodeId? FindCurrentNode(HttpContext http) =>

@@ -41,13 +41,15 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
         if (condition.Check(node) is { } conflict)
             throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         if (node is { IsManager: true, KeyHash: null })
-            throw ApiProblemFactory.CreateRefused(
-                $"Node {node.Name} is the server's own worker and cannot be removed.").WithNextStep(NextSteps.DrainNode(node.Name));
+            throw ApiProblemFactory
+                .CreateRefused($"Node {node.Name} is the server's own worker and cannot be removed.")
+                .WithNextStep(NextSteps.DrainNode(node.Name));
         if (tx.State.FindMember(id) is not null)
-            throw ApiProblemFactory.CreateRefused(
-                $"Node {node.Name} is a manager, which must be demoted first.").WithNextStep(NextSteps.DemoteNode(node.Name));
+            throw ApiProblemFactory
+                .CreateRefused($"Node {node.Name} is a manager, which must be demoted first.")
+                .WithNextStep(NextSteps.DemoteNode(node.Name));
         if (!force)
- ThrowIfInUse(tx.State, node);
+            ThrowIfInUse(tx.State, node);
 
         tx.Remove(id);
         tx.Put(tx.State.Settings.Revoke(node, now));
@@ -83,9 +85,13 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
         var isIdle = tasks == 0 && (node.Availability == NodeAvailability.Drain || node.State == NodeState.Unknown);
         var use = node.State == NodeState.Down || isIdle ? null : DescribeUse(node, tasks);
         if (FindLoss(state, node) is var (loss, fix))
-            throw ApiProblemFactory.CreateRefused($"{use} {loss}".TrimStart()).WithNextStep(NextSteps.ForceNodeRemoval(node.Name, fix));
+            throw ApiProblemFactory
+                .CreateRefused($"{use} {loss}".TrimStart())
+                .WithNextStep(NextSteps.ForceNodeRemoval(node.Name, fix));
         if (use is not null)
-            throw ApiProblemFactory.CreateRefused($"{use} Use --force to remove it anyway; its tasks are then replaced on other nodes.");
+            throw ApiProblemFactory.CreateRefused(
+                $"{use} Use --force to remove it anyway; its tasks are then replaced on other nodes."
+            );
     }
 
     private static string DescribeUse(Node node, int tasks) =>
@@ -95,7 +101,11 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
 
     private static (string Loss, string Fix)? FindLoss(Snapshot state, Node node) =>
         FindVolumeData(state, node)
-        ?? (DescribeBackups(state, node) is { } backups ? (backups, "Make new ones first with 'gantry backup run STACK'") : null);
+        ?? (
+            DescribeBackups(state, node) is { } backups
+                ? (backups, "Make new ones first with 'gantry backup run STACK'")
+                : null
+        );
 
     // Without S3, backups are on the disk of the manager that led when they were made.
     private static string? DescribeBackups(Snapshot state, Node node)

@@ -98,7 +98,9 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
         if (plan.NeedsForce)
             throw ApiProblemFactory
                 .CreateRefused($"{plan.Outage} {DescribeRefusal(plan, node.Name)}".Trim())
-                .WithNextStep(NextSteps.ForceDrain(node.Name, hasVolumes: plan is { OtherObstacle: null, Volumes: [_, ..] }));
+                .WithNextStep(
+                    NextSteps.ForceDrain(node.Name, hasVolumes: plan is { OtherObstacle: null, Volumes: [_, ..] })
+                );
     }
 
     private static string DescribeRefusal(DrainPlan plan, string node)

@@ -80,9 +80,14 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher, SopsDecryp
     /// <inheritdoc cref="Model.Api.ApiProblem.MissingFiles"/>
     public static List<string> ListMissingFiles(StackSpec stack, Bundle bundle)
     {
-        var secrets = GetOwnSecrets(stack).Where(secret => !secret.IsStored).Select(secret => (secret.File, secret.Environment));
+        var secrets = GetOwnSecrets(stack)
+            .Where(secret => !secret.IsStored)
+            .Select(secret => (secret.File, secret.Environment));
         var configs = stack
-            .Configs.Where(config => config is { External: false, Content: null } && SecretVersionSelector.IsUsed(stack, SecretKind.Config, config.Name))
+            .Configs.Where(config =>
+                config is { External: false, Content: null }
+                && SecretVersionSelector.IsUsed(stack, SecretKind.Config, config.Name)
+            )
             .Select(config => (config.File, config.Environment));
         return
         [

@@ -18,9 +18,15 @@ internal static class SecretReviews
             Wording.Describe(restarted, "restarts with this value", "restart with this value"),
             DescribeVersion(kind, before, after),
             isNew
-                ? Wording.Describe([.. after.UsedBy.Except(restarted)], "gets it when it next starts", "get it when they next start")
+                ? Wording.Describe(
+                    [.. after.UsedBy.Except(restarted)],
+                    "gets it when it next starts",
+                    "get it when they next start"
+                )
                 : null,
-            after is { Stack: { } stack, IsStored: false } ? $"The next deploy of {stack} replaces this value with the one from its files." : null,
+            after is { Stack: { } stack, IsStored: false }
+                ? $"The next deploy of {stack} replaces this value with the one from its files."
+                : null,
         ];
         return restarted is [] ? ChangeReview.Harmless(effects) : ChangeReview.Disruptive(effects);
     }
@@ -39,7 +45,10 @@ internal static class SecretReviews
         var subject = $"{SecretKindNames.Format(kind)} {result.Name}";
         return result.Versions.Count == 0
             ? ChangeReview.Harmless($"The {subject} has no unused version.")
-            : ChangeReview.Destructive(result.Name, $"These versions of the {subject} are deleted for good: {string.Join(", ", result.Versions)}.");
+            : ChangeReview.Destructive(
+                result.Name,
+                $"These versions of the {subject} are deleted for good: {string.Join(", ", result.Versions)}."
+            );
     }
 
     private static string DescribeVersion(SecretKind kind, StoredSecretVersion? before, SecretItem after)

@@ -1,5 +1,5 @@
-using Gantry.Compose.Mapping;
 using Gantry.Client.Routes;
+using Gantry.Compose.Mapping;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
@@ -71,7 +71,17 @@ internal sealed class SecretRoutes(
                 Headers = ApiRouteTable.CreationHeaders,
                 ForStacks = StackScopedRoleAccess.Any,
             },
-            request => ChangeValueAsync(request, kind, name => setSecret.RunAsync(kind, name, ReadUsableValue(kind, request), GetPrecondition(request), request.Context, request.Aborted))
+            request =>
+                ChangeValueAsync(request, kind, name =>
+                    setSecret.RunAsync(
+                        kind,
+                        name,
+                        ReadUsableValue(kind, request),
+                        GetPrecondition(request),
+                        request.Context,
+                        request.Aborted
+                    )
+                )
         );
         routes.MapMutation(
             SecretApi.Remove(kind),
@@ -90,7 +100,7 @@ internal sealed class SecretRoutes(
                     request.Aborted
                 );
                 request.Announce(SecretReviews.ForRemoval(store.Current, removed));
- return SecretLists.ToItem(store.Current, removed);
+                return SecretLists.ToItem(store.Current, removed);
             }
         );
     }
@@ -119,7 +129,17 @@ internal sealed class SecretRoutes(
             {
                 ForStacks = StackScopedRoleAccess.Any,
             },
-            request => ChangeValueAsync(request, kind, name => rollbackSecret.RunAsync(kind, name, request.ReadBody().Version, GetPrecondition(request), request.Context, request.Aborted))
+            request =>
+                ChangeValueAsync(request, kind, name =>
+                    rollbackSecret.RunAsync(
+                        kind,
+                        name,
+                        request.ReadBody().Version,
+                        GetPrecondition(request),
+                        request.Context,
+                        request.Aborted
+                    )
+                )
         );
         routes.MapMutation(
             SecretApi.Prune(kind),
@@ -129,7 +149,14 @@ internal sealed class SecretRoutes(
             ),
             async request =>
             {
-                var result = await pruneSecret.RunAsync(kind, request.Http.GetRouteText("name"), request.ReadBody().All, GetPrecondition(request), request.Context, request.Aborted);
+                var result = await pruneSecret.RunAsync(
+                    kind,
+                    request.Http.GetRouteText("name"),
+                    request.ReadBody().All,
+                    GetPrecondition(request),
+                    request.Context,
+                    request.Aborted
+                );
                 request.Announce(SecretReviews.ForPrune(kind, result));
                 return result;
             }

@@ -94,7 +94,9 @@ internal static class SecretVersionSelector
         [
             .. from secret in stack.Secrets
             where secret is { External: true } or { IsStored: true, GeneratedLength: null }
-            where IsUsed(stack, SecretKind.Secret, secret.Name) && state.FindSecret(SecretKind.Secret, secret.Name) is null
+            where
+                IsUsed(stack, SecretKind.Secret, secret.Name)
+                && state.FindSecret(SecretKind.Secret, secret.Name) is null
             select secret.Name,
         ];
 

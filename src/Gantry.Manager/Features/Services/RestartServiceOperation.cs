@@ -20,7 +20,10 @@ internal sealed class RestartServiceOperation(ControlOperationExecutor executor)
         context.ChangeService(id, condition, service =>
         {
             if (service.IsStopped)
-                return new StackChangeOutcome.Rejected($"Service '{service.FullName}' is stopped.") { NextStep = NextSteps.StartStack(service.Stack) };
+                return new StackChangeOutcome.Rejected($"Service '{service.FullName}' is stopped.")
+                {
+                    NextStep = NextSteps.StartStack(service.Stack),
+                };
 
             var next = context.Tx.State.WithNewContainers(service) with
             {

@@ -30,14 +30,26 @@ internal sealed class RollBackServiceOperation(ControlOperationExecutor executor
         {
             if (FindTarget(context.Tx, service) is not { } earlier)
                 return new StackChangeOutcome.Rejected(
-                    $"Service '{service.FullName}' has no earlier working version to roll back to. The whole stack can return to an earlier revision.") { NextStep = NextSteps.ListRevisions(service.Stack) };
+                    $"Service '{service.FullName}' has no earlier working version to roll back to. The whole stack can return to an earlier revision."
+                )
+                {
+                    NextStep = NextSteps.ListRevisions(service.Stack),
+                };
             if (FindLeftVolume(service.Container, earlier.Container) is { } mount)
                 return new StackChangeOutcome.Rejected(
-                    $"The earlier version of {service.FullName} does not get {mount.ProjectPath} from volume {mount.Source}, which may have data.") { NextStep = NextSteps.RollBackStack(service.Stack) };
+                    $"The earlier version of {service.FullName} does not get {mount.ProjectPath} from volume {mount.Source}, which may have data."
+                )
+                {
+                    NextStep = NextSteps.RollBackStack(service.Stack),
+                };
 
             if (FindSharer(context.Tx.State, service, earlier.Container) is { } other)
                 return new StackChangeOutcome.Rejected(
-                    $"The rollback of {service.FullName} would also undo changes to the files of {other.FullName}, which shares its volume.") { NextStep = NextSteps.RollBackStack(service.Stack) };
+                    $"The rollback of {service.FullName} would also undo changes to the files of {other.FullName}, which shares its volume."
+                )
+                {
+                    NextStep = NextSteps.RollBackStack(service.Stack),
+                };
             var privileges = StackHostPrivilegeDetector
                 .Detect(context.Tx.State, service.Stack, service.Name, earlier.Container)
                 .Concat(StackHostPrivilegeDetector.InspectCreation(context.Tx.State, service.Name, earlier.Container));

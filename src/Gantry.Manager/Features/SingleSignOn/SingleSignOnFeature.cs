@@ -1,5 +1,5 @@
-using Gantry.Manager.Features.Users;
 using Gantry.Client.Routes;
+using Gantry.Manager.Features.Users;
 using Gantry.Manager.Transport;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.OpenIdConnect;

@@ -84,7 +84,11 @@ internal sealed class CommitDeployer(
         if (queued.Outcome.IsRefusal)
             return queued;
         var build = $"The cluster builds {files.Images.FormatMissing()} first.";
-        return call.IsDryRun ? plan.Announce(ChangeReview.Harmless(build)) with { Warnings = [build, .. plan.Warnings] }
+        return call.IsDryRun
+            ? plan.Announce(ChangeReview.Harmless(build)) with
+            {
+                Warnings = [build, .. plan.Warnings],
+            }
             : queued with
             {
                 Plan = plan.Plan,

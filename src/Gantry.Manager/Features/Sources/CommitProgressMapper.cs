@@ -16,11 +16,17 @@ internal static class CommitProgressMapper
         if (source?.Commit?.Id != commit)
             return new(ChangeProgressState.Failed, "The commit was not deployed.")
             {
-                Problems = [source is null ? "The stack follows no repository." : "Another commit has taken its place."],
+                Problems =
+                [
+                    source is null ? "The stack follows no repository." : "Another commit has taken its place.",
+                ],
             };
 
         var subject = $"Commit {GitCommit.Shorten(commit)} of {source.Stack}";
-        var progress = new ChangeProgress(ChangeProgressState.Running, $"{subject} {(source.IsBuilding ? "is being built" : "waits")}.")
+        var progress = new ChangeProgress(
+            ChangeProgressState.Running,
+            $"{subject} {(source.IsBuilding ? "is being built" : "waits")}."
+        )
         {
             Problems = source.Problem is null ? [] : [source.Problem],
             Page = $"stacks/{source.Stack}?tab=settings",
@@ -32,10 +38,13 @@ internal static class CommitProgressMapper
             {
                 State = ChangeProgressState.Failed,
                 Summary = $"{subject} was not deployed.",
-                NextStep = source.BuildJob is { } job ? NextSteps.ShowLogs(job) : NextSteps.SyncSource(source.Stack),
+                NextStep = FindRemedy(source),
             };
         return source.DeploymentId is { } id && state.Find(id) is { } deployment
             ? DeploymentProgressMapper.ToProgress(state, deployment, reader)
             : new(ChangeProgressState.Succeeded, $"{subject} is built, and changes no service.");
     }
+
+    private static NextStep FindRemedy(SourceItem source) =>
+        source.BuildJob is { } job ? NextSteps.ShowLogs(job) : NextSteps.SyncSource(source.Stack);
 }

@@ -145,14 +145,20 @@ internal sealed partial class SourceOperations(
     {
         var source = Get(store.Current, stack);
         var report = await DeployAsync(
- source, condition, call, context => context.Tx.State.FindByName<GitSource>(stack) is { } current && current.UpdatedAt == source.UpdatedAt
+            source,
+            condition,
+            call,
+            context =>
+                context.Tx.State.FindByName<GitSource>(stack) is { } current && current.UpdatedAt == source.UpdatedAt
                     ? current with
                     {
                         UpdatedAt = context.Now,
                     }
                     : null,
-            ct, rebuilds);
- return report with { IsRoutine = true };
+            ct,
+            rebuilds
+        );
+        return report with { IsRoutine = true };
     }
 
     public ValueTask<GitSource> WakeAsync(string stack, RequestContext call, CancellationToken ct) =>
@@ -357,7 +363,8 @@ internal sealed partial class SourceOperations(
                 context.Tx.Put(next.ApplyAtNextPoll(hasNewSelection));
                 return new StackChangeOutcome.Unchanged(
                     stack,
-                    $"The settings apply to the next poll of {stack}{(next.IsPaused ? ", which is paused" : "")}.")
+                    $"The settings apply to the next poll of {stack}{(next.IsPaused ? ", which is paused" : "")}."
+                )
                 {
                     Advice = next.IsPaused ? $"Resume it with 'gantry source resume {stack}'." : null,
                 };

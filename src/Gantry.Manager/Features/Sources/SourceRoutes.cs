@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Http;
 using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
@@ -11,6 +10,7 @@ using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
+using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Sources;
 
@@ -82,39 +82,44 @@ internal sealed class SourceRoutes(StateStore store, SourceOperations sources, S
             SourceApi.Poll,
             "Starts the next poll now. Webhooks that are signed with an access key can use this path too.",
             sources.WakeAsync,
- source => ChangeReview.Harmless($"The cluster looks for a new commit in {source.Settings.Url} now."),
- WebhookAuthenticator.KeyQuery
+            source => ChangeReview.Harmless($"The cluster looks for a new commit in {source.Settings.Url} now."),
+            WebhookAuthenticator.KeyQuery
         );
-        Map(SourceApi.Pause, "Stops deploying new commits.", (stack, call, ct) =>
-            sources.SetPausedAsync(stack, isPaused: true, call, ct),
- source => ChangeReview.Harmless($"New commits are not deployed to {source.Stack}. It keeps running.")
+        Map(
+            SourceApi.Pause,
+            "Stops deploying new commits.",
+            (stack, call, ct) => sources.SetPausedAsync(stack, isPaused: true, call, ct),
+            source => ChangeReview.Harmless($"New commits are not deployed to {source.Stack}. It keeps running.")
         );
-        Map(SourceApi.Resume, "Deploys new commits again.", (stack, call, ct) =>
-            sources.SetPausedAsync(stack, isPaused: false, call, ct),
- source => ChangeReview.Harmless($"New commits are deployed to {source.Stack} again.")
+        Map(
+            SourceApi.Resume,
+            "Deploys new commits again.",
+            (stack, call, ct) => sources.SetPausedAsync(stack, isPaused: false, call, ct),
+            source => ChangeReview.Harmless($"New commits are deployed to {source.Stack} again.")
         );
         Map(
             SourceApi.Remove,
             "Stops following the repository, and deletes its credentials. The stack keeps running.",
             sources.RemoveAsync,
-            source => ChangeReview.Disruptive(
-                $"{source.Stack} no longer follows {source.Settings.Url}, and the settings and credentials for that are deleted.",
-                "Its services stay as they are."
-            )
+            source =>
+                ChangeReview.Disruptive(
+                    $"{source.Stack} no longer follows {source.Settings.Url}, and the settings and credentials for that are deleted.",
+                    "Its services stay as they are."
+                )
         );
 
         void Map(
             ApiRoute<SourceItem> route,
             string summary,
             Func<string, RequestContext, CancellationToken, ValueTask<GitSource>> change,
- Func<GitSource, ChangeReview> review,
+            Func<GitSource, ChangeReview> review,
             params (string, string)[] query
         ) => routes.MapMutation(route, new RouteMetadata(AccessLevel.Write, summary) { Query = query }, async request =>
             {
                 request.RejectPrecondition("A source");
                 var source = await change(request.Http.GetRouteText("name"), request.Context, request.Aborted);
                 request.Announce(review(source));
- return ToItem(store.Current, source, request.Caller);
+                return ToItem(store.Current, source, request.Caller);
             });
     }
 

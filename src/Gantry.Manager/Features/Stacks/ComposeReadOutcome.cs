@@ -23,5 +23,6 @@ internal abstract record ComposeReadOutcome
 
     /// <param name="Problems">The formatted problems, with file, line and column.</param>
     /// <param name="MissingFiles">See <see cref="ApiProblem.MissingFiles"/>.</param>
-    public sealed record Invalid(IReadOnlyList<string> Problems, IReadOnlyList<string> MissingFiles) : ComposeReadOutcome;
+    public sealed record Invalid(IReadOnlyList<string> Problems, IReadOnlyList<string> MissingFiles)
+        : ComposeReadOutcome;
 }

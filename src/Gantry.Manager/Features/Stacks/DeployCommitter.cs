@@ -87,7 +87,7 @@ internal sealed class DeployCommitter(
     private static StackChangeOutcome.Unchanged ReportStored(string name, bool isStopped, string builds) =>
         isStopped
             ? new(name, $"Stack {name} is stopped. Its next deploy will use the variables, but 'start' will not.")
-            : new(name, $"Nothing was deployed, because the image of {builds} must be built with the new values.")
+            : new(name, $"Nothing is deployed, because the image of {builds} must be built with the new values.")
             {
                 Advice = $"Run 'gantry up' in the project's folder, or 'gantry source sync {name}' for a repository.",
             };

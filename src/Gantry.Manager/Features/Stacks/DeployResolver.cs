@@ -51,7 +51,10 @@ internal sealed class DeployResolver(
         var bundle = request.Bundle with { Variables = compose.Variables };
         var values = await secrets.ReadAsync(stack, bundle, problems, ct);
         if (problems.Count > 0)
-            return new StackChangeOutcome.InvalidCompose(problems) { MissingFiles = ComposeBundleSecretReader.ListMissingFiles(stack, bundle) };
+            return new StackChangeOutcome.InvalidCompose(problems)
+            {
+                MissingFiles = ComposeBundleSecretReader.ListMissingFiles(stack, bundle),
+            };
         values = await WithoutReplacedSecretsAsync(deploy, values, ct);
 
         // Dry runs ask the registries too, to show what a deploy would really do.

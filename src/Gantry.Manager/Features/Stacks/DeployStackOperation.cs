@@ -54,7 +54,8 @@ internal sealed class DeployStackOperation(
 
     /// <summary>Makes the review of new files say that a stack of this name has others.</summary>
     public static StackChangeReport AnnounceReplacement(StackChangeReport report, string name) =>
-        report.Outcome is StackChangeOutcome.DeploymentStarted && report.Tried?.Before.FindStack(name) is { IsRemoved: false }
+        report.Outcome is StackChangeOutcome.DeploymentStarted
+        && report.Tried?.Before.FindStack(name) is { IsRemoved: false }
             ? report.Announce(ChangeReview.Disruptive($"A stack {name} exists already, and these files replace it."))
             : report;
 

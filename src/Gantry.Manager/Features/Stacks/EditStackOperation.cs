@@ -36,7 +36,10 @@ internal sealed class EditStackOperation(
         {
             var port = DomainPortSelector.Find(service);
             if (port is null && call.IsReview)
-                return executor.Refuse(new StackChangeOutcome.Rejected(DomainPortSelector.DescribeUnknown(service)), call);
+                return executor.Refuse(
+                    new StackChangeOutcome.Rejected(DomainPortSelector.DescribeUnknown(service)),
+                    call
+                );
             edit = edit with { Domain = domain with { Port = port is 0 ? null : port } };
         }
 
@@ -57,7 +60,9 @@ internal sealed class EditStackOperation(
         );
         if (state.FindByName<GitSource>(name) is { } source)
             report = report.Announce(
-                ChangeReview.Disruptive($"{name} follows {source.Settings.Url}, so these lines must be committed there.")
+                ChangeReview.Disruptive(
+                    $"{name} follows {source.Settings.Url}, so these lines must be committed there."
+                )
             );
         return report with { Diff = edited.Diff };
     }

@@ -16,7 +16,8 @@ internal sealed class RemoveStackOperation(ControlOperationExecutor executor)
         StackEtagPrecondition condition,
         RequestContext call,
         CancellationToken ct
-    ) {
+    )
+    {
         var report = await executor.RunAsync(context => Apply(context, name, volumes, condition), call, ct);
         return call.IsReview && report is { Outcome: StackChangeOutcome.DeploymentStarted, Tried: { } tried }
             ? report.Announce(StackRemovalReview.Create(tried, name, call.Caller))

@@ -24,7 +24,10 @@ internal static class StackRemovalReview
 
     private static IEnumerable<string> ListData(Snapshot state, string name)
     {
-        if (state.GetVolumes(name).Where(volume => volume.Nodes.Count > 0).Select(volume => volume.Name).ToList() is [_, ..] volumes)
+        if (
+            state.GetVolumes(name).Where(volume => volume.Nodes.Count > 0).Select(volume => volume.Name).ToList()
+            is [_, ..] volumes
+        )
             yield return $"the data in {Wording.List(volumes)}";
         if (state.GetEnvironment(name).SealedVariables is [_, ..])
             yield return "the stored variables";

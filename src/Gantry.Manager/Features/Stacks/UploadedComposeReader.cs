@@ -1,5 +1,5 @@
-using Gantry.Compose.Interpolation;
 using Gantry.Compose;
+using Gantry.Compose.Interpolation;
 using Gantry.Compose.Reading;
 using Gantry.Model.Api;
 using Gantry.Model.Stacks;
@@ -20,7 +20,10 @@ internal static class UploadedComposeReader
             ComposeReadResult.ValidStack accepted => new ComposeReadOutcome.ParsedCompose(
                 accepted.Stack,
                 Group(accepted.Warnings, ProblemSeverity.Warning),
-                [.. DescribeCutValues(variables, bundle, accepted.Warnings), .. Group(accepted.Warnings, ProblemSeverity.Notice)],
+                [
+                    .. DescribeCutValues(variables, bundle, accepted.Warnings),
+                    .. Group(accepted.Warnings, ProblemSeverity.Notice),
+                ],
                 whole.Variables,
                 BundleFileClassifier.GetReferencedFiles(accepted.Stack, whole, yamlCache),
                 accepted.BlankVariables

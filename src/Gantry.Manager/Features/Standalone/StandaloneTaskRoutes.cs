@@ -100,18 +100,14 @@ internal sealed class StandaloneTaskRoutes(
     {
         request.RejectPrecondition("A task");
         var removes = HttpMethods.IsDelete(request.Http.Request.Method);
- var (item, review) = await store.UpdateAsync(
+        var (item, review) = await store.UpdateAsync(
             tx =>
             {
                 var task = tx.State.ResolveTask(request.Http.GetRouteText("task"), caller);
                 if (node is { } id && !IsOnNode(tx.State, task, id))
                     throw ApiProblemFactory.CreateNotFound($"Task {task.Id} is not on node {tx.State.Find(id)?.Name}.");
                 var change = new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids);
-                var stopped = StopTaskOperation.Apply(
-                    change,
-                    task,
-                    removes
-                );
+                var stopped = StopTaskOperation.Apply(change, task, removes);
                 return (TaskItemMapper.ToItem(tx.State, stopped), StopTaskOperation.Review(tx.Base, task, removes));
             },
             request.IsDryRun,

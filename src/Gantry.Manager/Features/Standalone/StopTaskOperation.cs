@@ -1,10 +1,10 @@
-using Gantry.Model.Services;
-using Gantry.Manager.State;
-using Gantry.Model.Api;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 
@@ -57,7 +57,8 @@ internal static class StopTaskOperation
 
     /// <returns>The stack that was made for this task alone; null if there is none.</returns>
     private static Stack? FindOwnStack(Snapshot state, ServiceTask task) =>
-        state.Find(task.ServiceId) is { OneOffOf: null } && state.FindStack(task.Stack) is { Origin: StackOrigin.Task } stack
+        state.Find(task.ServiceId) is { OneOffOf: null }
+        && state.FindStack(task.Stack) is { Origin: StackOrigin.Task } stack
             ? stack
             : null;
 

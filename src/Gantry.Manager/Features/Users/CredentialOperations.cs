@@ -166,7 +166,13 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             );
         if (request is { IsPollOnly: true, Kind: CredentialKind.Token })
             throw ApiProblemFactory.CreateRefused("Only an access key can be limited to polls.");
-        if ((LabelValidator.Validate("A token", request.Labels) ?? UserOperations.ValidateStackNames(request.Roles ?? [])) is { } problem)
+        if (
+            (
+                LabelValidator.Validate("A token", request.Labels)
+                ?? UserOperations.ValidateStackNames(request.Roles ?? [])
+            ) is
+            { } problem
+        )
             throw ApiProblemFactory.CreateRefused(problem);
         return await AddAsync(user, request, ChoosePurpose(user, request), call, ct, locator);
     }
@@ -271,7 +277,9 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
         var rights = UserAccessResolver.Resolve(tx.State, user);
         if (!hasOwnUser)
             return credential with { Allowance = CurrentUseRules.Grant(tx.State, rights, credential.Roles) };
-        var rules = CurrentUseRules.Find(tx.State, credential.Roles, rights.AllowRules).Select(use => use.Privilege.Rule);
+        var rules = CurrentUseRules
+            .Find(tx.State, credential.Roles, rights.AllowRules)
+            .Select(use => use.Privilege.Rule);
         tx.Put(user with { AllowRules = [.. user.AllowRules.Union(rules)] });
         return credential;
     }
@@ -303,7 +311,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
     {
         var kind = request.Kind;
         var name = request.Name;
-        var isLogin = purpose is CredentialPurpose.BrowserLogin or CredentialPurpose.CliLogin;
+        var isLogin = CredentialRules.IsLogin(purpose);
         var user = owner ?? name;
         var encoded = new EncodedCredential(
             kind,

@@ -9,17 +9,27 @@ namespace Gantry.Manager.Features.Users;
 internal static class CredentialReviews
 {
     /// <param name="hasOwnUser">Whether it gets a user of its own name, with its roles and rules.</param>
-    public static ChangeReview ForCreation(Snapshot state, Credential credential, bool allowsCurrentUse, bool hasOwnUser)
+    public static ChangeReview ForCreation(
+        Snapshot state,
+        Credential credential,
+        bool allowsCurrentUse,
+        bool hasOwnUser
+    )
     {
         var subject = $"The {FormatKind(credential.Kind)} {credential.Name}";
         var stored = state.FindUser(credential.User);
-        var rights = stored is null ? new Caller(credential.User, AccessLevel.Self) : UserAccessResolver.Resolve(state, stored);
+        var rights = stored is null
+            ? new Caller(credential.User, AccessLevel.Self)
+            : UserAccessResolver.Resolve(state, stored);
 
         // The review must not tell of stacks that the user cannot see.
-        var roles = credential.Roles.ToLookup(role => hasOwnUser || rights.GetAccessLevel(role.Stack) >= UserAccessResolver.ToAccessLevel(role.Role));
+        var roles = credential.Roles.ToLookup(role =>
+            hasOwnUser || rights.GetAccessLevel(role.Stack) >= UserAccessResolver.ToAccessLevel(role.Role)
+        );
         List<string> notable =
         [
-            .. roles[false].Select(role => $"{subject} does not get the role {role}, because {credential.User} does not have it."),
+            .. roles[false]
+                .Select(role => $"{subject} does not get the role {role}, because {credential.User} does not have it."),
             .. UserReviews.DescribeMissingStacks(state, roles[true]),
             .. from use in allowsCurrentUse ? CurrentUseRules.Find(state, roles[true], rights.AllowRules) : []
             group use by (use.Privilege.Rule, use.IsOnHost) into same
@@ -28,7 +38,9 @@ internal static class CredentialReviews
         string[] effects =
         [
             .. notable,
-            .. credential.IsPollOnly ? [$"{subject} may only start the poll of a repository."] : DescribeRoles(subject, credential, roles[true]),
+            .. credential.IsPollOnly
+                ? [$"{subject} may only start the poll of a repository."]
+                : DescribeRoles(subject, credential, roles[true]),
             $"It is valid until {credential.ExpiresAt:yyyy-MM-dd}.",
         ];
         return notable is [] ? ChangeReview.Harmless(effects) : ChangeReview.Disruptive(effects);
@@ -41,10 +53,17 @@ internal static class CredentialReviews
             revoked.Descendants is { } descendants
                 ? $"These were created with it, and stay valid until you revoke them too: {CredentialReference.Format(descendants)}."
                 : null,
-            Wording.Enumerate("It has set up the repositories of these stacks, so their deploys are paused", revoked.PausedSources ?? [])
+            Wording.Enumerate(
+                "It has set up the repositories of these stacks, so their deploys are paused",
+                revoked.PausedSources ?? []
+            )
         );
 
-    private static IEnumerable<string> DescribeRoles(string subject, Credential credential, IEnumerable<RoleGrant> roles) =>
+    private static IEnumerable<string> DescribeRoles(
+        string subject,
+        Credential credential,
+        IEnumerable<RoleGrant> roles
+    ) =>
         credential.Roles is []
             ? [$"{subject} may do all that {credential.User} may."]
             : roles.Select(role => $"{subject} may {UserReviews.Describe(role)}.");

@@ -111,7 +111,12 @@ internal sealed class CredentialRoutes(
                 );
                 if (credential.Id != request.Caller.Credential)
                     RejectLimitedCaller(request.Caller);
-                var revoked = await credentialOperations.RevokeAsync(credential.Id, request.Context, request.Aborted, pausesSources: true);
+                var revoked = await credentialOperations.RevokeAsync(
+                    credential.Id,
+                    request.Context,
+                    request.Aborted,
+                    pausesSources: true
+                );
                 request.Announce(CredentialReviews.ForRevocation(revoked, request.Caller));
                 return revoked;
             }
@@ -135,7 +140,9 @@ internal sealed class CredentialRoutes(
             body.Kind == CredentialKind.Token ? Locate(request.Http, request.Caller) : null
         );
         if (request.WantsReview)
-            request.Announce(CredentialReviews.ForCreation(store.Current, created, body.AllowsCurrentUse, hasOwnUser: owner is null));
+            request.Announce(
+                CredentialReviews.ForCreation(store.Current, created, body.AllowsCurrentUse, hasOwnUser: owner is null)
+            );
         return new NewCredential(UserItemMapper.ToItem(created), encoded.ToString());
     }
 

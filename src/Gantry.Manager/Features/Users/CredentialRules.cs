@@ -13,6 +13,9 @@ internal static class CredentialRules
     /// <summary>Whether the credential is that of the built-in administrator, who has no account.</summary>
     public static bool IsBuiltIn(Credential credential) => credential.User == UserCredentialItem.AdminName;
 
+    public static bool IsLogin(CredentialPurpose purpose) =>
+        purpose is CredentialPurpose.BrowserLogin or CredentialPurpose.CliLogin;
+
     /// <returns>The user that the credential acts as; null if a change of the account has ended it.</returns>
     public static User? FindUser(Snapshot state, Credential credential) =>
         state.FindUser(credential.User) is { } user && !IsEnded(credential, user) ? user : null;
@@ -25,8 +28,7 @@ internal static class CredentialRules
             return true;
 
         // Whoever knew the old password may have logged in with it.
-        var isLogin = credential.Purpose is CredentialPurpose.BrowserLogin or CredentialPurpose.CliLogin;
-        if (isLogin && parent.PasswordChangedAt != user.PasswordChangedAt)
+        if (IsLogin(credential.Purpose) && parent.PasswordChangedAt != user.PasswordChangedAt)
             return true;
 
         // An open page still offers the actions of the old roles.

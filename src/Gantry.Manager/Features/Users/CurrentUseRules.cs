@@ -28,11 +28,17 @@ internal static class CurrentUseRules
 
     /// <summary>Returns the rules that the user's own roles cover; null if there are none.</summary>
     /// <param name="roles">Those of the credential. A rule counts in each stack that they may deploy.</param>
-    public static CredentialAllowance? Limit(CredentialAllowance? allowance, Caller user, IReadOnlyList<RoleGrant> roles)
+    public static CredentialAllowance? Limit(
+        CredentialAllowance? allowance,
+        Caller user,
+        IReadOnlyList<RoleGrant> roles
+    )
     {
         if (allowance is null)
             return null;
-        var isOperator = roles.Where(role => role.Role >= Role.Deployer).All(role => user.GetAccessLevel(role.Stack) >= AccessLevel.Operate);
+        var isOperator = roles
+            .Where(role => role.Role >= Role.Deployer)
+            .All(role => user.GetAccessLevel(role.Stack) >= AccessLevel.Operate);
         var limited = new CredentialAllowance(
             isOperator ? allowance.HostRules : [],
             isOperator || user.Access >= AccessLevel.Write ? allowance.CrossStackRules : []
@@ -47,8 +53,12 @@ internal static class CurrentUseRules
         var spec = new StackSpec(stack, revision.Services, revision.Networks, revision.Volumes);
         return
         [
-            .. StackHostPrivilegeDetector.Detect(state, spec).Select(privilege => new CurrentUse(stack, privilege, IsOnHost: true)),
-            .. CrossStackReferenceFinder.Find(state, spec).Select(privilege => new CurrentUse(stack, privilege, IsOnHost: false)),
+            .. StackHostPrivilegeDetector
+                .Detect(state, spec)
+                .Select(privilege => new CurrentUse(stack, privilege, IsOnHost: true)),
+            .. CrossStackReferenceFinder
+                .Find(state, spec)
+                .Select(privilege => new CurrentUse(stack, privilege, IsOnHost: false)),
         ];
     }
 }

@@ -121,7 +121,7 @@ internal sealed class RouteAccessCheck(
         || now.GetAccessLevel(begun.Stack) < begun.Access
         || begun.Stacks.Any(s => now.GetAccessLevel(s.Key) < s.Value)
         || begun.AllowRules.Except(now.AllowRules).Any()
- || begun.CrossStackRules.Except(now.CrossStackRules).Any();
+        || begun.CrossStackRules.Except(now.CrossStackRules).Any();
 
     private Caller Admit(HttpContext http, RouteMetadata metadata)
     {

@@ -1,6 +1,6 @@
-using Gantry.Compose.Mapping;
 using System.Collections.ObjectModel;
 using System.Text.RegularExpressions;
+using Gantry.Compose.Mapping;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
@@ -209,7 +209,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         ?? LabelValidator.Validate("A user", request.Labels)
         ?? ValidateInvitation(after)
         ?? ValidateGrants(state, after)
- ?? ValidateStackNames(after.Roles.Except(before.Roles))
+        ?? ValidateStackNames(after.Roles.Except(before.Roles))
         ?? FindLockout(state, state.Users.Except([before]).Append(after), state.UserGroups, actor);
 
     private string? FindProblem(Snapshot state, UserGroup group, Actor actor) =>
@@ -218,7 +218,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         : group.Roles.Count == 0 ? $"Group '{group.Name}' needs at least one role. Set it with --role."
         : ValidateGrants(group.Roles)
             ?? ValidateStackNames(group.Roles.Except(state.FindUserGroup(group.Name)?.Roles ?? []))
- ?? ValidateRules(group.AllowRules)
+            ?? ValidateRules(group.AllowRules)
             ?? LabelValidator.Validate("A group", group.Labels)
             ?? FindLockout(
                 state,
@@ -303,14 +303,20 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         var rights = UserAccessResolver.Resolve(state, user);
         var needed = CurrentUseRules
             .Find(state, [.. request.Roles ?? [], .. request.RolesAdd ?? []], rights.AllowRules)
-            .Where(use => rights.GetAccessLevel(use.Stack) < AccessLevel.Operate && (use.IsOnHost || rights.Access < AccessLevel.Write));
+            .Where(use =>
+                rights.GetAccessLevel(use.Stack) < AccessLevel.Operate
+                && (use.IsOnHost || rights.Access < AccessLevel.Write)
+            );
         return user with { AllowRules = [.. user.AllowRules.Union(needed.Select(use => use.Privilege.Rule))] };
     }
 
     /// <summary>Checks the stacks of roles that are new. Such a stack need not exist yet.</summary>
     /// <returns>Null if each name is possible.</returns>
     public static string? ValidateStackNames(IEnumerable<RoleGrant> roles) =>
-        roles.Select(role => role.Stack).FirstOrDefault(stack => stack is not null && !ResourceNameValidator.IsStackName(stack)) is { } invalid
+        roles
+            .Select(role => role.Stack)
+            .FirstOrDefault(stack => stack is not null && !ResourceNameValidator.IsStackName(stack))
+            is { } invalid
             ? $"No stack can have the name '{invalid}': it has only a-z, 0-9, '_' and '-', and starts with a letter or digit."
             : null;
 

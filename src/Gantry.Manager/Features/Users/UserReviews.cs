@@ -47,19 +47,21 @@ internal static class UserReviews
     public static ChangeReview ForGroup(Snapshot state, UserGroup next)
     {
         var (group, subject) = (state.FindUserGroup(next.Name), $"The group {next.Name}");
-        return ChangeReview.Disruptive(
-            [
-                .. DescribeRoles(state, subject, group?.Roles ?? [], next.Roles),
-                .. DescribeRules(state, subject, next.Roles, group?.AllowRules ?? [], next.AllowRules),
-                Wording.Enumerate("Its members are", [.. state.Users.Where(user => user.Groups.Contains(next.Name)).Select(user => user.Name)])
-                    ?? $"{subject} has no members yet.",
-            ]
-        );
+        return ChangeReview.Disruptive([
+            .. DescribeRoles(state, subject, group?.Roles ?? [], next.Roles),
+            .. DescribeRules(state, subject, next.Roles, group?.AllowRules ?? [], next.AllowRules),
+            Wording.Enumerate(
+                "Its members are",
+                [.. state.Users.Where(user => user.Groups.Contains(next.Name)).Select(user => user.Name)]
+            ) ?? $"{subject} has no members yet.",
+        ]);
     }
 
     public static ChangeReview ForOwnPassword(Snapshot state, Caller caller)
     {
-        var others = state.Credentials.Count(credential => credential.User == caller.Name && IsLogin(credential) && credential.Id != caller.Credential);
+        var others = state.Credentials.Count(credential =>
+            credential.User == caller.Name && IsLogin(credential) && credential.Id != caller.Credential
+        );
         return ChangeReview.Disruptive(
             "Your password is replaced.",
             caller.IsBrowser ? "This session ends: log in again with the new password." : null,
@@ -82,7 +84,8 @@ internal static class UserReviews
             Role.Viewer => $"read {scope}, without secrets and variables",
             Role.Deployer => $"deploy and change {scope}",
             Role.Admin when grant.Stack is null => "do everything in the cluster",
-            Role.Operator when grant.Stack is null => "change all stacks, also with access to the nodes, and manage the nodes",
+            Role.Operator when grant.Stack is null =>
+                "change all stacks, also with access to the nodes, and manage the nodes",
             Role.Operator or Role.Admin => $"deploy and change {scope}, also with access to the nodes",
             Role.Unrecognized or _ => "do nothing",
         };
@@ -99,7 +102,12 @@ internal static class UserReviews
         where state.FindStack(stack) is null
         select $"There is no stack {stack}. The role applies to the first one that gets this name.";
 
-    private static string[] DescribeRoles(Snapshot state, string subject, IReadOnlyList<RoleGrant> before, IReadOnlyList<RoleGrant> after) =>
+    private static string[] DescribeRoles(
+        Snapshot state,
+        string subject,
+        IReadOnlyList<RoleGrant> before,
+        IReadOnlyList<RoleGrant> after
+    ) =>
         [
             .. DescribeMissingStacks(state, after.Except(before)),
             .. after.Except(before).Select(role => $"{subject} may {Describe(role)}."),
@@ -117,7 +125,9 @@ internal static class UserReviews
         var added = after.Except(before).ToList();
         var uses = CurrentUseRules.Find(state, roles, before);
         foreach (var rule in added)
-            yield return uses.Find(use => use.Privilege.Rule == rule) is { } use ? Describe(subject, use) : $"{subject} gets the allow rule {rule}.";
+            yield return uses.Find(use => use.Privilege.Rule == rule) is { } use
+                ? Describe(subject, use)
+                : $"{subject} gets the allow rule {rule}.";
         if (added.Count > 0 && roles.Count(role => role.Role == Role.Deployer) > 1)
             yield return "A rule counts in each stack that its holder may deploy.";
         foreach (var rule in before.Except(after))
@@ -127,19 +137,31 @@ internal static class UserReviews
     private static string?[] DescribeLogin(User user, User next) =>
         [
             next.PasswordHash == user.PasswordHash ? null : $"{next.Name} logs in with the new password.",
-            next.IsInvited && !user.IsInvited ? $"The first single sign-on with the verified address {next.Name} becomes this user." : null,
-            user.TotpSecret is not null && next.TotpSecret is null ? $"{next.Name} no longer needs one-time passwords." : null,
-            .. FormatTrust(next).Except(FormatTrust(user)).Select(rule => $"Identity tokens that match {rule} act as {next.Name}."),
-            .. FormatTrust(user).Except(FormatTrust(next)).Select(rule => $"Identity tokens that match {rule} are no longer accepted."),
+            next.IsInvited && !user.IsInvited
+                ? $"The first single sign-on with the verified address {next.Name} becomes this user."
+                : null,
+            user.TotpSecret is not null && next.TotpSecret is null
+                ? $"{next.Name} no longer needs one-time passwords."
+                : null,
+            .. FormatTrust(next)
+                .Except(FormatTrust(user))
+                .Select(rule => $"Identity tokens that match {rule} act as {next.Name}."),
+            .. FormatTrust(user)
+                .Except(FormatTrust(next))
+                .Select(rule => $"Identity tokens that match {rule} are no longer accepted."),
         ];
 
     private static IEnumerable<string> FormatTrust(User user) => (user.TrustRules ?? []).Select(rule => $"{rule}");
 
     private static string? DescribeEndedLogins(Snapshot state, User user, User next)
     {
-        var count = state.Credentials.Count(credential => credential.User == user.Name && CredentialRules.IsEnded(credential, next));
-        return count == 0 ? null : $"{Wording.Count(count, "login")} of {user.Name} {Wording.Choose(count, "ends", "end")}.";
+        var count = state.Credentials.Count(credential =>
+            credential.User == user.Name && CredentialRules.IsEnded(credential, next)
+        );
+        return count == 0
+            ? null
+            : $"{Wording.Count(count, "login")} of {user.Name} {Wording.Choose(count, "ends", "end")}.";
     }
 
-    private static bool IsLogin(Credential credential) => credential.Purpose is CredentialPurpose.BrowserLogin or CredentialPurpose.CliLogin;
+    private static bool IsLogin(Credential credential) => CredentialRules.IsLogin(credential.Purpose);
 }

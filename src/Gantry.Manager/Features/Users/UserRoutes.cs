@@ -11,7 +11,11 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Gantry.Manager.Features.Users;
 
 /// <summary>Users and groups.</summary>
-internal sealed class UserRoutes(StateStore store, UserOperations userOperations, IdentityProvider? identityProvider = null) : IApiRoutes
+internal sealed class UserRoutes(
+    StateStore store,
+    UserOperations userOperations,
+    IdentityProvider? identityProvider = null
+) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
@@ -38,7 +42,7 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
                     request,
                     "A user",
                     () => userOperations.RemoveAsync(GetName(request, "user"), request.Context, request.Aborted),
- user => UserReviews.ForRemoval(store.Current, user),
+                    user => UserReviews.ForRemoval(store.Current, user),
                     UserItemMapper.ToItem
                 )
         );
@@ -87,7 +91,7 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
                             request.Context,
                             request.Aborted
                         ),
- group => UserReviews.ForGroup(store.Current, group),
+                    group => UserReviews.ForGroup(store.Current, group),
                     g => UserItemMapper.ToItem(store.Current, g)
                 )
         );
@@ -99,7 +103,7 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
                     request,
                     "A group",
                     () => userOperations.RemoveGroupAsync(GetName(request, "group"), request.Context, request.Aborted),
- group => ChangeReview.Disruptive($"The group {group.Name} is removed. It has no members."),
+                    group => ChangeReview.Disruptive($"The group {group.Name} is removed. It has no members."),
                     g => UserItemMapper.ToItem(store.Current, g)
                 )
         );
@@ -115,7 +119,14 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
         return ChangeAsync(
             request,
             "A user",
-            () => userOperations.StoreAsync(GetName(request, "user"), body, request.ExistenceCondition, request.Context, request.Aborted),
+            () =>
+                userOperations.StoreAsync(
+                    GetName(request, "user"),
+                    body,
+                    request.ExistenceCondition,
+                    request.Context,
+                    request.Aborted
+                ),
             user => UserReviews.ForUser(store.Current, user),
             UserItemMapper.ToItem
         );
@@ -138,7 +149,7 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
         MutatingApiRequest request,
         string subject,
         Func<ValueTask<T>> change,
- Func<T, ChangeReview> review,
+        Func<T, ChangeReview> review,
         Func<T, TItem> view
     )
     {

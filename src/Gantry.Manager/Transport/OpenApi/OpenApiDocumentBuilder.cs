@@ -22,8 +22,8 @@ internal static class OpenApiDocumentBuilder
     private static readonly string[] Flags =
     [
         "aborted",
-"all",
-"brief",
+        "all",
+        "brief",
         "deleteData",
         "dryRun",
         "follow",

@@ -16,7 +16,12 @@ public sealed class ConfirmationTests
         var review = ChangeReview.Destructive("shop", "Its volume stays.") with { Change = plan };
         server.Json("DELETE /v1/stacks/shop?dryRun=true", review, ApiJsonContext.Default.ChangeReview);
 
-        var result = await new CliRun(server) { IsTerminal = true, Input = "n\n", ["NO_COLOR"] = "1" }.RunAsync("stack", "rm", "shop");
+        var result = await new CliRun(server)
+        {
+            IsTerminal = true,
+            Input = "n\n",
+            ["NO_COLOR"] = "1",
+        }.RunAsync("stack", "rm", "shop");
 
         Assert.Contains("  ! web is down meanwhile\nPlan: ", result.Out);
         Assert.Contains("Its volume stays.", result.Error);
@@ -27,7 +32,8 @@ public sealed class ConfirmationTests
     {
         await using var server = new ScriptedServer();
         await server.WriteComposeAsync();
-        server.Json($"{Put}?dryRun=true",
+        server.Json(
+            $"{Put}?dryRun=true",
             Canned.Answer(Canned.Change(PlannedChangeType.Replace)) with
             {
                 Warnings = ["web is down meanwhile"],
@@ -81,7 +87,9 @@ public sealed class ConfirmationTests
         await using var server = new ScriptedServer();
         server
             .Json(
-                "DELETE /v1/stacks/shop?dryRun=true", ChangeReview.Destructive("shop"), ApiJsonContext.Default.ChangeReview
+                "DELETE /v1/stacks/shop?dryRun=true",
+                ChangeReview.Destructive("shop"),
+                ApiJsonContext.Default.ChangeReview
             )
             .Json(
                 "DELETE /v1/stacks/shop?volumes=true",

@@ -16,11 +16,32 @@ public sealed class ChangeReviewTests
 
     private static readonly string[] Areas =
     [
-        "stacks", "services", "tasks", "secrets", "configs", "certificates", "users", "groups", "credentials", "me", "nodes", "join-tokens",
+        "stacks",
+        "services",
+        "tasks",
+        "secrets",
+        "configs",
+        "certificates",
+        "users",
+        "groups",
+        "credentials",
+        "me",
+        "nodes",
+        "join-tokens",
     ];
 
     // Jobs and uploads belong to other features.
-    private static readonly string[] OtherEndings = ["/runs", "/runs/cancel", "/run-once", "/suspend", "{service}/resume", "/chunks", "/key", "/v1/tasks"];
+    private static readonly string[] OtherEndings =
+    [
+        "/runs",
+        "/runs/cancel",
+        "/run-once",
+        "/suspend",
+        "{service}/resume",
+        "/chunks",
+        "/key",
+        "/v1/tasks",
+    ];
 
     [Fact]
     public async Task Each_change_announces_its_own_effects_without_a_command_and_changes_nothing()
@@ -35,7 +56,12 @@ public sealed class ChangeReviewTests
         foreach (var route in routes)
         {
             using var dryRun = await rig.SendAsync(route.Method, $"{route.Path}?dryRun=true", route.Body);
-            using var response = await rig.SendAsync(route.Method, $"{route.Path}?dryRun=true", route.Body, ("Prefer", ChangeReview.Preference));
+            using var response = await rig.SendAsync(
+                route.Method,
+                $"{route.Path}?dryRun=true",
+                route.Body,
+                ("Prefer", ChangeReview.Preference)
+            );
             Assert.True(dryRun.IsSuccessStatusCode == response.IsSuccessStatusCode, $"{route}: {response.StatusCode}");
             if (!response.IsSuccessStatusCode)
                 continue;
@@ -65,7 +91,16 @@ public sealed class ChangeReviewTests
             (ServiceApi.Restart.Bind("web"), ChangeRisk.None),
             (ServiceApi.Update.Bind("web", new("web:2")), ChangeRisk.Disruption),
             (StackApi.Deploy.Bind("blog", ApiRig.Compose(Shop)), ChangeRisk.None),
-            (StackApi.Deploy.Bind("shop", ApiRig.Compose("services: {web: {image: web:1}, db: {image: db:1}}") with { KeepsFiles = true }), ChangeRisk.None),
+            (
+                StackApi.Deploy.Bind(
+                    "shop",
+                    ApiRig.Compose("services: {web: {image: web:1}, db: {image: db:1}}") with
+                    {
+                        KeepsFiles = true,
+                    }
+                ),
+                ChangeRisk.None
+            ),
             (StackApi.Stop.Bind("shop"), ChangeRisk.Disruption),
             (StackApi.Remove.Bind("shop"), ChangeRisk.Loss),
         ];
@@ -92,7 +127,11 @@ public sealed class ChangeReviewTests
     {
         await using var rig = await StartAsync();
 
-        var review = await rig.CallAsync(StackApi.Deploy.Bind("shop", ApiRig.Compose("services: {web: {image: web:1}, db: {image: db:1}}")).AsReview());
+        var review = await rig.CallAsync(
+            StackApi
+                .Deploy.Bind("shop", ApiRig.Compose("services: {web: {image: web:1}, db: {image: db:1}}"))
+                .AsReview()
+        );
 
         Assert.Equal(ChangeRisk.Disruption, review.Risk);
         Assert.Contains("exists already", review.Effects[0], StringComparison.Ordinal);
@@ -103,7 +142,9 @@ public sealed class ChangeReviewTests
     {
         await using var rig = await StartAsync();
 
-        var review = await rig.CallAsync(StackApi.ChangeVariables.Bind("shop", new() { EnvFile = "A=1\nB=2" }).AsReview());
+        var review = await rig.CallAsync(
+            StackApi.ChangeVariables.Bind("shop", new() { EnvFile = "A=1\nB=2" }).AsReview()
+        );
 
         Assert.Equal(ChangeRisk.None, review.Risk);
         Assert.Equal(["These variables of shop are stored: A, B.", "No service of shop changes."], review.Effects);
@@ -115,9 +156,13 @@ public sealed class ChangeReviewTests
         await using var rig = await StartAsync();
         RoleGrant[] roles = [new(Role.Deployer, "shop")];
         await rig.CallAsync(StackApi.ChangeVariables.Bind("shop", new() { EnvFile = "A=1" }));
-        await rig.CallAsync(SecretApi.Put(SecretKind.Secret).Bind("shop_key", new("s3cret"u8.ToArray()) { Stack = "shop" }));
+        await rig.CallAsync(
+            SecretApi.Put(SecretKind.Secret).Bind("shop_key", new("s3cret"u8.ToArray()) { Stack = "shop" })
+        );
         await rig.CallAsync(UserApi.Put.Bind("dora", new(roles)));
-        await rig.CallAsync(UserApi.CreateCredential.Bind(new CreateCredentialRequest(CredentialKind.Token, "ci-shop", "dora", roles)));
+        await rig.CallAsync(
+            UserApi.CreateCredential.Bind(new CreateCredentialRequest(CredentialKind.Token, "ci-shop", "dora", roles))
+        );
 
         var review = await rig.CallAsync(StackApi.Remove.Bind("shop").AsReview());
 
@@ -136,7 +181,9 @@ public sealed class ChangeReviewTests
         await rig.RestartApiAsync();
         using var third = await rig.SendAsync(scale);
 
-        var paths = new[] { first, second, third }.SelectMany(response => response.Headers.GetValues(ChangeProgress.Header));
+        var paths = new[] { first, second, third }.SelectMany(response =>
+            response.Headers.GetValues(ChangeProgress.Header)
+        );
         var progress = new ApiRequest<ChangeProgress>(HttpMethod.Get, Assert.Single(paths.Distinct()));
         await rig.WaitUntilFinishedAsync();
         Assert.Equal(ChangeProgressState.Succeeded, (await rig.CallAsync(progress)).State);
@@ -147,12 +194,22 @@ public sealed class ChangeReviewTests
     {
         await using var rig = await StartAsync();
 
-        var refusal = await RefuseAsync(rig, NodeApi.Update.Bind("n1", new(Model.Nodes.NodeAvailability.Drain)).AsReview());
+        var refusal = await RefuseAsync(
+            rig,
+            NodeApi.Update.Bind("n1", new(Model.Nodes.NodeAvailability.Drain)).AsReview()
+        );
         var action = refusal.NextStep!.Action!;
-        var forced = new ApiRequest<NodeItem>(new(action.Method!), action.Path) { Body = Encoding.UTF8.GetBytes(action.Body!) };
+        var forced = new ApiRequest<NodeItem>(new(action.Method!), action.Path)
+        {
+            Body = Encoding.UTF8.GetBytes(action.Body!),
+        };
 
         Assert.DoesNotMatch("gantry | --", refusal.Reason);
-        Assert.Contains("stops shop_web", (await rig.CallAsync(forced.AsReview())).Effects[0], StringComparison.Ordinal);
+        Assert.Contains(
+            "stops shop_web",
+            (await rig.CallAsync(forced.AsReview())).Effects[0],
+            StringComparison.Ordinal
+        );
         await rig.CallAsync(forced);
         await rig.WaitUntilAsync(state => state.CountReservingTasks(state.FindNode("n1")!.Id) == 0);
         Assert.Equal(ChangeProgressState.Succeeded, (await rig.CallAsync(NodeApi.GetDrainProgress.Bind("n1"))).State);
@@ -163,7 +220,9 @@ public sealed class ChangeReviewTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        var node = await rig.CallAsync(NodeApi.Update.Bind("n1", new(LabelAdd: new Dictionary<string, string> { ["rack "] = " 7" })));
+        var node = await rig.CallAsync(
+            NodeApi.Update.Bind("n1", new(LabelAdd: new Dictionary<string, string> { ["rack "] = " 7" }))
+        );
 
         Assert.Equal(new("rack", "7"), Assert.Single(node.Labels));
     }
@@ -182,7 +241,11 @@ public sealed class ChangeReviewTests
     [InlineData("services: {web: {image: web:1, env_file: ./conf/web.env}}", "conf/web.env", "")]
     [InlineData("services: {web: {image: 'web:${TAG:?}'}}", ".env", "")]
     [InlineData("{services: {web: {image: web:1, configs: [c]}}, configs: {c: {file: ./app.conf}}}", "app.conf", "")]
-    [InlineData("{services: {web: {image: web:1, secrets: [k]}}, secrets: {k: {x-gantry: {stored: true}}}}", "", "shop_k")]
+    [InlineData(
+        "{services: {web: {image: web:1, secrets: [k]}}, secrets: {k: {x-gantry: {stored: true}}}}",
+        "",
+        "shop_k"
+    )]
     [InlineData("{services: {web: {image: web:1, secrets: [k]}}, secrets: {k: {external: true}}}", "", "k")]
     public async Task A_refused_deploy_names_what_it_lacks(string compose, string files, string secrets)
     {
@@ -190,7 +253,10 @@ public sealed class ChangeReviewTests
 
         var refusal = await RefuseAsync(rig, StackApi.Deploy.Bind("shop", ApiRig.Compose(compose)).AsReview());
 
-        Assert.Equal((files, secrets), (string.Join(',', refusal.MissingFiles), string.Join(',', refusal.MissingSecrets)));
+        Assert.Equal(
+            (files, secrets),
+            (string.Join(',', refusal.MissingFiles), string.Join(',', refusal.MissingSecrets))
+        );
     }
 
     [Theory]
@@ -222,7 +288,12 @@ public sealed class ChangeReviewTests
         Assert.Contains("not for blog.test", refusal.Reason, StringComparison.Ordinal);
 
         static ApiRequest<StackChangeResponse> Deploy(string host) =>
-            StackApi.Deploy.Bind("shop", ApiRig.Compose($"services: {{web: {{image: web:1, x-gantry: {{ingress: {{host: {host}, port: 80, tls: own}} }} }} }}"));
+            StackApi.Deploy.Bind(
+                "shop",
+                ApiRig.Compose(
+                    $"services: {{web: {{image: web:1, x-gantry: {{ingress: {{host: {host}, port: 80, tls: own}} }} }} }}"
+                )
+            );
     }
 
     private static Task<ApiException> RefuseAsync<T>(ApiRig rig, ApiRequest<T> request) =>

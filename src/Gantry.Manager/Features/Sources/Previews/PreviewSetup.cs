@@ -127,7 +127,9 @@ internal sealed class PreviewSetup(StateStore store, DataKeyCipher cipher, Commi
             var branches = await PreviewBranches.ListAsync(git, source, ct);
             var (reference, _) = await git.ResolveAsync(source.PinnedRef ?? source.Settings.Ref, ct);
             var checkout = await reader.CheckOutAsync(git, source, reference, ct);
-            return new PreviewChange(branches.Commits, [
+            return new PreviewChange(
+                branches.Commits,
+                [
                     .. DescribeRules(source.Stack, after),
                     .. await InspectAsync(source, checkout, ct),
                     .. FindCertificateWarning(after),
@@ -173,7 +175,12 @@ internal sealed class PreviewSetup(StateStore store, DataKeyCipher cipher, Commi
 
     /// <param name="isKept">Whether a branch keeps its preview.</param>
     private List<string> ListRemoved(string parent, Func<string, bool> isKept) =>
-        [.. store.Current.GetPreviews(parent).Where(stack => !isKept(stack.Preview!.Branch)).Select(stack => stack.Name)];
+        [
+            .. store
+                .Current.GetPreviews(parent)
+                .Where(stack => !isKept(stack.Preview!.Branch))
+                .Select(stack => stack.Name),
+        ];
 
     private IEnumerable<string> FindCertificateWarning(PreviewSettings settings)
     {
@@ -283,6 +290,8 @@ internal sealed record PreviewChange(IReadOnlyDictionary<string, string>? SeenBr
     {
         if (Removal is not null)
             return ChangeReview.Destructive(stack, Removal);
-        return Warnings is [] ? ChangeReview.Harmless() : ChangeReview.Disruptive($"The previews of {stack} get new settings.");
+        return Warnings is []
+            ? ChangeReview.Harmless()
+            : ChangeReview.Disruptive($"The previews of {stack} get new settings.");
     }
 }

@@ -79,7 +79,9 @@ public sealed class CurrentUseTests
 
         Assert.Equal([new(Role.Viewer, "blog"), .. ShopDeployer], user.Roles);
         Assert.Equal(["cap_add=NET_ADMIN", "external.secrets=key"], user.AllowRules);
-        Assert.All(user.AllowRules, rule => Assert.Contains(rule, string.Join(' ', review.Effects), StringComparison.Ordinal));
+        Assert.All(user.AllowRules, rule =>
+            Assert.Contains(rule, string.Join(' ', review.Effects), StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -92,7 +94,9 @@ public sealed class CurrentUseTests
         Assert.Equal(ChangeRisk.Disruption, review.Risk);
         Assert.Contains("no stack shopp", review.Effects[0], StringComparison.Ordinal);
         await Assert.ThrowsAsync<ApiException>(() => rig.CallAsync(CreateToken(allows: true, "shop ")));
-        await Assert.ThrowsAsync<ApiException>(() => rig.CallAsync(UserApi.Put.Bind("eve", new([new(Role.Viewer, "shop ")]))));
+        await Assert.ThrowsAsync<ApiException>(() =>
+            rig.CallAsync(UserApi.Put.Bind("eve", new([new(Role.Viewer, "shop ")])))
+        );
     }
 
     [Fact]
@@ -100,19 +104,34 @@ public sealed class CurrentUseTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        await Assert.ThrowsAsync<ApiException>(() => rig.CallAsync(UserApi.Put.Bind("eve@example.com", new(ShopDeployer) { Invite = true })));
+        await Assert.ThrowsAsync<ApiException>(() =>
+            rig.CallAsync(UserApi.Put.Bind("eve@example.com", new(ShopDeployer) { Invite = true }))
+        );
 
         Assert.Null(rig.Store.Current.FindUser("eve@example.com"));
     }
 
     private static ApiRequest<NewCredential> CreateToken(bool allows, string stack = "shop") =>
-        UserApi.CreateCredential.Bind(new CreateCredentialRequest(CredentialKind.Token, "ci", "dora", [new(Role.Deployer, stack)]) { AllowsCurrentUse = allows });
+        UserApi.CreateCredential.Bind(
+            new CreateCredentialRequest(CredentialKind.Token, "ci", "dora", [new(Role.Deployer, stack)])
+            {
+                AllowsCurrentUse = allows,
+            }
+        );
 
     private static ApiRequest<StackChangeResponse> Deploy(string keys) =>
-        StackApi.Deploy.Bind("shop", ApiRig.Compose($"{{services: {{web: {{image: web:1, secrets: [key], {keys} }} }}, secrets: {{key: {{external: true}} }} }}"));
+        StackApi.Deploy.Bind(
+            "shop",
+            ApiRig.Compose(
+                $"{{services: {{web: {{image: web:1, secrets: [key], {keys} }} }}, secrets: {{key: {{external: true}} }} }}"
+            )
+        );
 
     private static async Task<ApiException?> FindRefusalAsync(ApiRig rig, NewCredential token, string keys) =>
-        (ApiException?)await Record.ExceptionAsync(() => rig.CallAsync(Deploy(keys).AsDryRun().WithHeader("Authorization", $"Bearer {token.Text}")));
+        (ApiException?)
+            await Record.ExceptionAsync(() =>
+                rig.CallAsync(Deploy(keys).AsDryRun().WithHeader("Authorization", $"Bearer {token.Text}"))
+            );
 
     private static async Task<ApiRig> StartAsync(Role role)
     {

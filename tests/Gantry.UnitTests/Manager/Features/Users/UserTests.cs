@@ -315,7 +315,10 @@ public sealed class UserTests
     {
         await using var rig = await ApiRig.StartAsync();
         var dora = ("Authorization", await CreateTokenAsync(rig, "dora", "admin"));
-        var invited = new User("typo@example.com", [new(Role.Admin)], TimeProvider.System.GetUtcNow()) { IsInvited = true };
+        var invited = new User("typo@example.com", [new(Role.Admin)], TimeProvider.System.GetUtcNow())
+        {
+            IsInvited = true,
+        };
         await rig.Store.UpdateAsync(tx => tx.Put(invited), TestContext.Current.CancellationToken);
 
         using var demoted = await rig.SendAsync(UserApi.Put.Bind("dora", new([new(Role.Viewer)])), dora);
