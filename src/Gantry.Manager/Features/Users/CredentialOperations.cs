@@ -284,6 +284,12 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
         return credential;
     }
 
+    private static void RemoveForgotten(Transaction tx, DateTimeOffset now)
+    {
+        foreach (var old in tx.State.Credentials.Where(c => TokenConditions.IsForgotten(c, now)).ToList())
+            tx.Remove(old);
+    }
+
     // Viewers read events, and a rule may have the options of a driver.
     private static string FormatAllowance(Credential credential) =>
         credential.Allowance is null ? "" : ", and allowed it what its stack uses now";
@@ -343,8 +349,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
                 };
                 if (request.AllowsCurrentUse)
                     stored = AllowCurrentUse(tx, stored, hasOwnUser: owner is null);
-                foreach (var old in tx.State.Credentials.Where(c => TokenConditions.IsForgotten(c, now)).ToList())
-                    tx.Remove(old);
+                RemoveForgotten(tx, now);
                 tx.Put(stored);
                 tx.AddEvent(
                     call.Actor.CreateEvent(
