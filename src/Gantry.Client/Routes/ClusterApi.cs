@@ -1,6 +1,5 @@
 using System.Net.WebSockets;
 using Gantry.Model.Api;
-using Gantry.Model.Conditions;
 
 namespace Gantry.Client.Routes;
 

@@ -6,5 +6,6 @@ namespace Gantry.Client.Routes;
 public static class EventApi
 {
     public static ApiRoute<ListResponse<EventItem>> List => new(HttpMethod.Get, "/v1/events");
+    public static ApiRoute<ListResponse<ActivityItem>> ListActivity => new(HttpMethod.Get, "/v1/activity");
     public static ApiRoute<EventIntegrityReport> Verify => new(HttpMethod.Get, "/v1/events/verification");
 }

@@ -55,7 +55,7 @@ internal static class ServiceChangeExtensions
         )
         {
             var deployment = context.Begin(kind, service, replicas);
-            context.RecordEvent(type, $"{context.Actor} {description}.", service.Stack, service.Name);
+            context.RecordDeployment(deployment, type, $"{context.Actor} {description}.");
             return new StackChangeOutcome.DeploymentStarted(service.Stack, deployment.Id);
         }
     }

@@ -31,10 +31,10 @@ internal static class StackChangeExtensions
             Message = message,
         };
         context.Tx.Put(deployment);
-        context.RecordEvent(
+        context.RecordDeployment(
+            deployment,
             EventType.StackDeployed,
-            $"{context.Actor} deployed revision {revision.Number} of stack {stack.Name}{(message is null ? "." : $": {message}")}",
-            stack.Name
+            $"{context.Actor} deployed revision {revision.Number} of stack {stack.Name}{(message is null ? "." : $": {message}")}"
         );
         return deployment;
     }

@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Gantry.Model.Backups;
-using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Importing;
@@ -65,6 +64,8 @@ namespace Gantry.Model.Api;
 [JsonSerializable(typeof(WatchEvent<DrainBlockingTask>))]
 [JsonSerializable(typeof(DrainPlan))]
 [JsonSerializable(typeof(EventIntegrityReport))]
+[JsonSerializable(typeof(ListResponse<ActivityItem>))]
+[JsonSerializable(typeof(ListResponse<AlertItem>))]
 [JsonSerializable(typeof(ListResponse<EventItem>))]
 [JsonSerializable(typeof(WatchEvent<EventItem>))]
 [JsonSerializable(typeof(ExecControlMessage))]

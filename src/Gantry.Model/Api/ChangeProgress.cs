@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Gantry.Model.Json;
 
 namespace Gantry.Model.Api;
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Gantry.Model.Json;
 
 namespace Gantry.Model.Api;
 
@@ -28,9 +29,14 @@ public sealed record ChangeReview(ChangeRisk Risk, IReadOnlyList<string> Effects
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Tag { get; init; }
 
+    /// <summary>Another request that the user may prefer to this one; null if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public NextAction? Alternative { get; init; }
+
     public static ChangeReview Harmless(params IEnumerable<string?> effects) => Create(ChangeRisk.None, effects);
 
-    public static ChangeReview Disruptive(params IEnumerable<string?> effects) => Create(ChangeRisk.Disruption, effects);
+    public static ChangeReview Disruptive(params IEnumerable<string?> effects) =>
+        Create(ChangeRisk.Disruption, effects);
 
     /// <param name="subject">The name of what is lost.</param>
     public static ChangeReview Destructive(string subject, params IEnumerable<string?> effects) =>

@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Gantry.Model.Conditions;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
@@ -54,4 +53,15 @@ public sealed record NodeItem(
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>Returns its state for people. For a ready node, that includes its availability.</summary>
+    public string FormatState() =>
+        (State, Availability) switch
+        {
+            (NodeState.Ready, NodeAvailability.Drain) => Tasks > 0 ? "draining" : "drained",
+            (NodeState.Ready, NodeAvailability.Pause) => "paused",
+            (NodeState.EngineDown, _) => "engine down",
+            (NodeState.Unrecognized, _) => "unknown",
+            _ => $"{State}".ToLowerInvariant(),
+        };
 }

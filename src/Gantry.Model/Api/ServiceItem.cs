@@ -1,4 +1,3 @@
-using Gantry.Model.Conditions;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 

@@ -16,6 +16,23 @@ public sealed record StatusReport(IReadOnlyList<StackStatus> Stacks, IReadOnlyLi
         init => field = value ?? [];
     } = [];
 
+    /// <summary>How many stacks match the query. With a limit, <see cref="Stacks"/> can have fewer.</summary>
+    public int StackCount { get; init; }
+
+    /// <summary>One sentence, such as <c>All is well: 3 stacks, 7 tasks, 1 node.</c></summary>
+    public string Summary
+    {
+        get;
+        init => field = value ?? "";
+    } = "";
+
+    /// <summary>The volumes that have files which no backup has.</summary>
+    public IReadOnlyList<string> UnsavedVolumes
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+
     /// <summary>When the caller's own token expires, if that is soon; otherwise null.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? TokenExpiresAt { get; init; }
@@ -35,6 +52,19 @@ public sealed record StackStatus(
     IReadOnlyList<string> VolumesWithoutBackup
 )
 {
+    /// <summary>The state for people: <see cref="State"/>, or <c>failing</c> if the requests to a service fail.</summary>
+    public string DisplayState
+    {
+        get => field ?? State;
+        init;
+    }
+
+    /// <summary>How many of its tasks are ready.</summary>
+    public int InService { get; init; }
+
+    /// <summary>How many tasks it should have.</summary>
+    public int Wanted { get; init; }
+
     /// <summary>The requests to its services through the ingress in the last minute, without latencies; null if none are known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RequestPoint? Requests { get; init; }
@@ -65,6 +95,13 @@ public sealed record ServiceStatus(
     IReadOnlyList<ServiceUrl> Urls
 )
 {
+    /// <summary>The state for people: <see cref="State"/>, <c>down</c> if no task is ready, or <c>failing</c> if its requests fail.</summary>
+    public string DisplayState
+    {
+        get => field ?? State;
+        init;
+    }
+
     /// <summary>When its volumes are backed up: a cron expression, or <c>off</c>. Null if it has none that it would save.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BackupSchedule { get; init; }

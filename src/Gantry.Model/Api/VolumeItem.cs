@@ -1,6 +1,5 @@
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
-using Gantry.Model.Conditions;
 
 namespace Gantry.Model.Api;
 

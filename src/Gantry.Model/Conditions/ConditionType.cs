@@ -3,6 +3,7 @@ namespace Gantry.Model.Conditions;
 /// <summary>The types of conditions and of alerts. Receivers depend on these names; docs/conditions.md describes them.</summary>
 public static class ConditionType
 {
+    public const string AutoscaleOff = "autoscale_off";
     public const string BackupFailed = "backup_failed";
     public const string BackupShrunk = "backup_shrunk";
     public const string BackupsOff = "backups_off";

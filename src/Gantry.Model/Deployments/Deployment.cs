@@ -120,6 +120,9 @@ public sealed record Deployment(
     /// <summary>Whether all that is left of it is the watch after <see cref="LiveAt"/>.</summary>
     public bool IsWatched() => State == DeploymentState.Running && LiveAt is not null;
 
+    /// <summary>Returns its state for people.</summary>
+    public string FormatState() => IsWatched() ? "watching" : State.Format();
+
     /// <summary>Returns the message, after the short hash of its commit; null if there is neither.</summary>
     public string? FormatMessage() => Commit is null ? Message : $"{Sources.GitCommit.Shorten(Commit)} {Message}";
 }

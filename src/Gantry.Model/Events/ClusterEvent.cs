@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 
 namespace Gantry.Model.Events;
@@ -19,6 +20,14 @@ public sealed record ClusterEvent(DateTimeOffset At, string Type, string Message
 
     /// <summary>The IP address of the requester; <c>local</c> for the server's socket.</summary>
     public string? Address { get; init; }
+
+    /// <summary>The deployment that the change has begun; null if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DeploymentId? DeploymentId { get; init; }
+
+    /// <summary>What has changed, one line for each setting, without values that may be secrets. Null: the message says all.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Difference { get; init; }
 
     /// <summary>
     /// Whether it belongs to the audit log: a user did it, or a request was refused. The outcome of a deployment does not,

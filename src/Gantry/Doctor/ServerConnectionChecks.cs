@@ -3,6 +3,7 @@ using Gantry.Cli.Commands;
 using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
+using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Nodes;
 

@@ -8,7 +8,6 @@ using Gantry.Cli.Output;
 using Gantry.Client;
 using Gantry.Host.Streams;
 using Gantry.Model.Api;
-using Gantry.Model.Conditions;
 using Gantry.Model.Nodes;
 using Gantry.Testing;
 using Gantry.Testing.Cli;

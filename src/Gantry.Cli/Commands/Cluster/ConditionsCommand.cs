@@ -2,7 +2,6 @@ using System.CommandLine;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
-using Gantry.Model.Conditions;
 
 namespace Gantry.Cli.Commands.Cluster;
 

@@ -21,7 +21,7 @@ internal static class DeploymentTableDefinition
                 new("TASKS", (deployment, _) =>
                     $"{deployment.Services.Sum(s => s.Done)}/{deployment.Services.Sum(s => s.Wanted)}"
                 ),
-                new("STATE", (deployment, _) => $"{deployment.State}".ToLowerInvariant()),
+                new("STATE", (deployment, _) => deployment.FormatState()),
                 new("BY", (deployment, _) => deployment.CreatedBy),
                 new("CREATED", (deployment, cell) => AgeFormatter.FormatAgo(cell.Now, deployment.CreatedAt)),
                 new("REASON", (deployment, cell) => cell.Truncate(GetReason(deployment), 60)),
@@ -39,7 +39,7 @@ internal static class DeploymentTableDefinition
                 ["stack"] = new(deployment => [deployment.Stack]),
                 ["service"] = new(deployment => [deployment.Service ?? "", $"{deployment.Stack}_{deployment.Service}"]),
                 ["kind"] = new(deployment => [$"{deployment.Kind}"]),
-                ["state"] = new(deployment => [$"{deployment.State}"]),
+                ["state"] = new(deployment => [$"{deployment.State}", deployment.FormatState()]),
             }
         );
 

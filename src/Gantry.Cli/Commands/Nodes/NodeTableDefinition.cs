@@ -53,7 +53,7 @@ internal static class NodeTableDefinition
     // As docker writes it, and like the next column.
     public static string FormatStatus(NodeItem node)
     {
-        var text = FormatState(node.State);
+        var text = node.FormatState();
         return char.ToUpperInvariant(text[0]) + text[1..];
     }
 

@@ -62,7 +62,7 @@ internal sealed class StatusCommand(CommandContext context)
     private void PrintOne(StatusReport report)
     {
         var stack = report.Stacks[0];
-        Print($"Stack {stack.Stack} on {context.Target.GetDisplayName()}: {stack.State}");
+        Print($"Stack {stack.Stack} on {context.Target.GetDisplayName()}: {stack.DisplayState}");
         Printer.WriteLine();
         var table = new TextTable(["SERVICE", "STATE", "REPLICAS", "VERSION", "URL"]);
         foreach (var service in stack.Services)
@@ -70,7 +70,7 @@ internal sealed class StatusCommand(CommandContext context)
             var addresses = ServiceAddressFormatter.List(service, context.Api);
             table.Add([
                 service.Name,
-                service.State,
+                service.DisplayState,
                 $"{service.InService}/{service.Wanted}",
                 FormatVersion(service),
                 addresses.FirstOrDefault() ?? "",
@@ -104,7 +104,7 @@ internal sealed class StatusCommand(CommandContext context)
 
         var table = new TextTable(["PREVIEW", "BRANCH", "STATE", "URL"]);
         foreach (var preview in previews)
-            table.Add([preview.Stack, preview.Preview?.Branch ?? "", preview.State, FindUrl(preview)]);
+            table.Add([preview.Stack, preview.Preview?.Branch ?? "", preview.DisplayState, FindUrl(preview)]);
         Printer.WriteLine();
         Printer.WriteTable(table);
     }
@@ -137,8 +137,8 @@ internal sealed class StatusCommand(CommandContext context)
         {
             table.Add([
                 stack.Preview is null ? stack.Stack : $"  {stack.Stack}",
-                stack.State,
-                $"{stack.Services.Sum(service => service.InService)}/{stack.Services.Sum(service => service.Wanted)}",
+                stack.DisplayState,
+                $"{stack.InService}/{stack.Wanted}",
                 stack.LastRelease is { } release ? FormatRelease(release) : "",
                 stack.Preview is null ? FormatBackup(stack) : "",
                 FindUrl(stack),
@@ -177,9 +177,7 @@ internal sealed class StatusCommand(CommandContext context)
     private string FormatRelease(StackRevisionItem release)
     {
         var age = FormatAgo(release.CreatedAt);
-        return release.State is null or DeploymentState.Succeeded
-            ? age
-            : $"{age}, {DeploymentStateFormatter.FormatState(release.State.Value)}";
+        return release.State is null or DeploymentState.Succeeded ? age : $"{age}, {release.State.Value.Format()}";
     }
 
     private string FormatBackup(StackStatus stack) => stack.BackedUpAt is { } at ? FormatAgo(at) : "none";

@@ -10,6 +10,8 @@ internal static class AuditFeature
     public static IServiceCollection AddAudit(this IServiceCollection services) =>
         services
             .AddSingleton<AuditLog>()
+            .AddSingleton<ActivityLog>()
+            .AddSingleton<IApiRoutes, ActivityRoutes>()
             .AddSingleton<LeaderLoop, SyslogForwardingLoop>()
             .AddSingleton<IApiRoutes, AuditRoutes>()
             .AddSingleton<IApiRoutes, AuditForwardingRoutes>();

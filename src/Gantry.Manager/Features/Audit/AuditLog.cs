@@ -42,6 +42,16 @@ internal sealed class AuditLog(StateStore store, EventIntegrityVerifier verifier
         return found;
     }
 
+    /// <summary>Returns the events that only the archives still have, newest first. It unpacks them as they are needed.</summary>
+    public IEnumerable<StoredEvent> ReadArchives(Snapshot state, long untilRevision) =>
+        state
+            .GetAll<AuditArchive>()
+            .Where(archive => archive.After < untilRevision)
+            .Reverse()
+            .SelectMany(archive =>
+                ReadArchive(state, archive, new EventQuery(ClusterRevision.None, int.MaxValue)).Reverse()
+            );
+
     private IEnumerable<StoredEvent> ReadArchive(Snapshot state, AuditArchive archive, EventQuery query) =>
         archive.Newest < query.Since || archive.Oldest >= query.Until || !verifier.IsSound(archive)
             ? []

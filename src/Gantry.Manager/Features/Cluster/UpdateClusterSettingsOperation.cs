@@ -73,7 +73,10 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, Encryptio
                     now,
                     EventType.ClusterUpdated,
                     $"{actor} changed the cluster settings: {DescribeChanges(settings, next)}."
-                )
+                ) with
+                {
+                    Difference = Compare(settings, next),
+                }
             );
         }
 
@@ -203,6 +206,10 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, Encryptio
                 ?? (request.DownAfter is { } down && down > before.RestartGrace ? down : before.RestartGrace)
         );
     }
+
+    // The changes in the opposite direction have the old values.
+    private static List<string>? Compare(ClusterSettings before, ClusterSettings after) =>
+        DescribeChanges(after, before) is { Length: > 0 } old ? [$"{old} → {DescribeChanges(before, after)}"] : null;
 
     private static string DescribeChanges(ClusterSettings before, ClusterSettings after) =>
         string.Join(" and ", ListChanges(before, after).Concat(ListTypeChanges(before.Types ?? [], after.Types ?? [])));

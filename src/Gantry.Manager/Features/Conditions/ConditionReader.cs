@@ -3,6 +3,7 @@ using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Managers;
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 
 namespace Gantry.Manager.Features.Conditions;

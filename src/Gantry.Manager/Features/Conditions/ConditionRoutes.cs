@@ -3,7 +3,6 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
-using Gantry.Model.Conditions;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Conditions;

@@ -35,6 +35,14 @@ internal sealed class JsonMasker(StateStore store, StackValueCache cache, Caller
         Write(writer, document.RootElement, MaskRule.KnownValues, stack: null);
     }
 
+    /// <summary>Returns an item as the caller will get it, for a route that searches in it.</summary>
+    public T Mask<T>(T item)
+    {
+        var (type, output) = (ApiJsonContext.Get<T>(), new ArrayBufferWriter<byte>());
+        Mask(JsonSerializer.SerializeToUtf8Bytes(item, type), output);
+        return JsonSerializer.Deserialize(output.WrittenSpan, type)!;
+    }
+
     /// <inheritdoc cref="Transport.ResponseMask.Find"/>
     public Func<string, string>? FindMessageMask(string stack) => CanExec(stack) ? null : GetValues(stack).MaskMessage;
 

@@ -30,6 +30,7 @@ internal static partial class MaskRules
         [MaskRule.Never] =
         [
             "__metrics_path__",
+            "displayState",
             "fullName",
             "hostname",
             "hosts",
@@ -37,6 +38,7 @@ internal static partial class MaskRules
             "image",
             "name",
             "node",
+            "page",
             "ports",
             "service",
             "stack",
@@ -46,7 +48,7 @@ internal static partial class MaskRules
             "task",
         ],
         [MaskRule.Message] = ["lastLogLines", "message", "text", "value"],
-        [MaskRule.Change] = ["changes"],
+        [MaskRule.Change] = ["changes", "difference"],
     };
 
     private static readonly Dictionary<string, MaskRule> RulesByMember = Members

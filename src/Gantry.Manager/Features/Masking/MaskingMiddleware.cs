@@ -28,6 +28,7 @@ internal sealed class MaskingMiddleware(StateStore store, StackValueCache values
         var original = http.Features.GetRequiredFeature<IHttpResponseBodyFeature>();
         var masker = new JsonMasker(store, values, caller);
         http.Features.Set(new ResponseMask(masker.FindMessageMask));
+        http.Features.Set(masker);
         await using var body = new MaskingStream(http.Response, original.Stream, masker);
         var masked = new StreamResponseBodyFeature(body, original);
         http.Features.Set<IHttpResponseBodyFeature>(masked);

@@ -31,6 +31,13 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
             "Returns one node operation, with its output.",
             (http, state) => (state.ToItem(Get(state, http)), null)
         );
+        routes.MapRead(
+            AccessLevel.Operate,
+            StackScopedRoleAccess.Any,
+            OperationApi.GetProgress,
+            "Returns how far an operation has come, with the others of its request.",
+            (http, _) => Task.FromResult(ReadProgress(store.Current, http))
+        );
         MapChange(
             routes,
             OperationApi.Retry,
@@ -62,6 +69,9 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
                 )
         );
     }
+
+    private ChangeProgress ReadProgress(Snapshot state, HttpContext http) =>
+        OperationProgress.Read(state, Get(state, http), http.Caller, time.GetUtcNow());
 
     private static NodeOperation Get(Snapshot state, HttpContext http) =>
         Find(state, http.Caller, http.GetRouteText("operation"))

@@ -56,7 +56,13 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
 
         tx.Put(next);
         var text = $"{actor} {DescribeChange(node, next)}.";
-        tx.AddEvent(actor.CreateEvent(now, EventType.NodeUpdated, text) with { NodeId = id });
+        tx.AddEvent(
+            actor.CreateEvent(now, EventType.NodeUpdated, text) with
+            {
+                NodeId = id,
+                Difference = Compare(node, next),
+            }
+        );
         return next;
     }
 
@@ -84,6 +90,13 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
         return LabelValidator.Validate("A node", labels);
     }
 
+    private static List<string>? Compare(Node node, Node next) =>
+        EventDifference.FromSettings([
+            ("availability", $"{node.Availability}".ToLowerInvariant(), $"{next.Availability}".ToLowerInvariant()),
+            ("GPU sharing", $"{node.GpuSharing}", $"{next.GpuSharing}"),
+            .. EventDifference.PairLabels(node.Labels, next.Labels),
+        ]);
+
     private static string DescribeChange(Node node, Node next) =>
         next.Name != node.Name ? $"renamed node {node.Name} to {next.Name}"
         : next.Availability != node.Availability
@@ -91,7 +104,7 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
         : next.IsDrainForced != node.IsDrainForced ? $"forced the drain of node {node.Name}"
         : next.Clones != node.Clones ? $"cleared the refused clones of node {node.Name}"
         : next.GpuSharing != node.GpuSharing ? $"set the GPU sharing of node {node.Name} to {next.GpuSharing}"
-        : $"changed the labels of node {node.Name}";
+        : $"changed the labels of node {node.Name}: {string.Join(", ", Compare(node, next) ?? [])}";
 
     private static string? FindAvailabilityProblem(
         Snapshot state,

@@ -3,6 +3,7 @@ using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.Orchestration.Planning.Explaining;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
 using Gantry.Model.Nodes;
@@ -87,7 +88,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         // A release is one alert, with the service that has caused its failure.
         var alerts = conditions
             .OrderBy(condition => FindService(condition)?.Rollback?.CausedBy is not null)
-            .Select(ToAlert)
+            .Select(condition => ToAlert(condition) is { } found ? found with { Since = condition.Since } : null)
             .OfType<DetectedAlert>()
             .DistinctBy(found => found.Alert.GetKey());
 
@@ -388,4 +389,8 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
 }
 
 /// <param name="After">How long the problem must last before it is reported; null to never begin to report it.</param>
-internal sealed record DetectedAlert(Alert Alert, TimeSpan? After);
+internal sealed record DetectedAlert(Alert Alert, TimeSpan? After)
+{
+    /// <summary>When its condition began; null if that is unknown.</summary>
+    public DateTimeOffset? Since { get; init; }
+}

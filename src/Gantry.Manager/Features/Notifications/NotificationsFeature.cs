@@ -11,6 +11,7 @@ internal static class NotificationsFeature
         services
             .AddSingleton<ChannelOperations>()
             .AddSingleton<AlertLoop>()
+            .AddSingleton<AlertReader>()
             .AddSingleton<LeaderLoop>(provider => provider.GetRequiredService<AlertLoop>())
             .AddSingleton<LeaderLoop, DeliveryLoop>()
             .AddSingleton<IApiRoutes, NotificationRoutes>()

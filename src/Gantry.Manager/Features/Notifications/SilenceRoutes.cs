@@ -1,5 +1,6 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -8,13 +9,20 @@ using Gantry.Model.Notifications;
 
 namespace Gantry.Manager.Features.Notifications;
 
-/// <summary>The API routes for silences.</summary>
-internal sealed class SilenceRoutes(StateStore store, TimeProvider time) : IApiRoutes
+/// <summary>The API routes for alerts and their silences.</summary>
+internal sealed class SilenceRoutes(StateStore store, AlertReader alerts, TimeProvider time) : IApiRoutes
 {
     private static readonly TimeSpan MaxDuration = TimeSpan.FromDays(30);
 
     public void Map(ApiRouteTable routes)
     {
+        routes.MapRead(
+            AccessLevel.Read,
+            StackScopedRoleAccess.Filtered,
+            NotificationApi.ListAlerts,
+            "Returns the open alerts, also those that are silenced or that no channel gets.",
+            (http, _) => Task.FromResult(ListAlerts(store.Current, http.Caller))
+        );
         routes.MapList(
             NotificationApi.ListSilences,
             "Returns the silences of notifications.",
@@ -40,10 +48,15 @@ internal sealed class SilenceRoutes(StateStore store, TimeProvider time) : IApiR
         );
     }
 
+    private ListResponse<AlertItem> ListAlerts(Snapshot state, Caller caller) =>
+        new(alerts.Read(state, caller), $"{state.Revision}");
+
     private async Task<Silence> ChangeAsync(MutatingApiRequest request, Func<Transaction, string, Silence> change)
     {
         request.RejectPrecondition("A silence");
-        var subject = request.Http.GetRouteText("subject");
+
+        // Routing leaves the slash in the name of a resource escaped.
+        var subject = Uri.UnescapeDataString(request.Http.GetRouteText("subject"));
         return await store.UpdateAsync(tx => change(tx, subject), request.IsDryRun, request.Aborted);
     }
 
@@ -54,12 +67,21 @@ internal sealed class SilenceRoutes(StateStore store, TimeProvider time) : IApiR
             throw ApiProblemFactory.CreateRefused("A silence must last longer than 0 s, and at most 30 days.");
 
         // A misspelt name would silence nothing.
-        if (!IsSubject(tx.State, subject))
+        if (
+            !IsSubject(tx.State, subject)
+            && alerts.Detect(tx.State, request.Caller, now).All(found => found.Alert.Subject != subject)
+        )
             throw ApiProblemFactory.CreateNotFound(
                 $"'{subject}' is not a node, a stack, the full name of a service, a volume, a certificate, or '{Silence.All}'."
             );
         var silence = new Silence(subject, now + duration, request.Actor.Name);
         tx.Put(silence);
+        var what = subject == Silence.All ? "All new alerts" : $"New alerts of {subject}";
+        request.Announce(
+            ChangeReview.Harmless(
+                $"{what} are held back for {SpecDiffBuilder.FormatDuration(duration)}. Those that are still open then are sent."
+            )
+        );
         var message = $"{request.Actor} silenced the alerts of {subject} until {silence.Until:u}.";
         tx.AddEvent(request.Actor.CreateEvent(now, NotificationEventType.Silenced, message));
         return silence;
@@ -72,6 +94,7 @@ internal sealed class SilenceRoutes(StateStore store, TimeProvider time) : IApiR
                 $"No silence for '{subject}' found. List silences with 'gantry notification silence ls'."
             );
         tx.Remove(silence);
+        request.Announce(ChangeReview.Harmless($"The silence of {subject} ends."));
         var message = $"{request.Actor} ended the silence of {subject}.";
         tx.AddEvent(request.Actor.CreateEvent(time.GetUtcNow(), NotificationEventType.Unsilenced, message));
         return silence;

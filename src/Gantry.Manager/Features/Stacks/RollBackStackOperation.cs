@@ -170,10 +170,10 @@ internal sealed class RollBackStackOperation(
             Message = $"Rollback to revision {number}",
         };
         context.Tx.Put(deployment);
-        context.RecordEvent(
+        context.RecordDeployment(
+            deployment,
             EventType.StackDeployed,
-            $"{context.Actor} rolled stack {name} back to revision {number}. The new revision is {to}.",
-            name
+            $"{context.Actor} rolled stack {name} back to revision {number}. The new revision is {to}."
         );
         var pause = context.PauseSource(name, "rolled the stack back");
         return new StackChangeOutcome.DeploymentStarted(name, deployment.Id)

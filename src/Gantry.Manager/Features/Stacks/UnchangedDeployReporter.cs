@@ -1,6 +1,7 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;

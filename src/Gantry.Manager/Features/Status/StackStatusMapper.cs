@@ -5,6 +5,7 @@ using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Certificates;
+using Gantry.Model.Conditions;
 using Gantry.Model.Ingress;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
@@ -14,6 +15,8 @@ namespace Gantry.Manager.Features.Status;
 /// <summary>Summarizes a stack. Pure.</summary>
 internal static class StackStatusMapper
 {
+    private const string Failing = "failing";
+
     public static StackStatus ToStatus(
         Snapshot state,
         Stack stack,
@@ -25,9 +28,10 @@ internal static class StackStatusMapper
         var services = state
             .GetServices(stack.Name)
             .Where(service => service.OneOffOf is null && !PreDeployJob.Matches(service.FileSpec));
+        var item = StackItemMapper.ToItem(state, stack);
         return new StackStatus(
             stack.Name,
-            StackItemMapper.ToItem(state, stack).State,
+            item.State,
             [
                 .. services.Select(service =>
                     ToStatus(state, service, now) with
@@ -48,9 +52,23 @@ internal static class StackStatusMapper
             [.. volumes.Where(volume => volume.LacksBackup && stack.Preview is null).Select(volume => volume.Name)]
         )
         {
+            DisplayState = FormatState(state, item),
+            InService = item.InService,
+            Wanted = item.Wanted,
             Preview = stack.Preview,
             NextBackupAt = backups.Min(plan => plan.GetDueTime(now)),
         };
+    }
+
+    /// <summary>Whether each word is a part of the stack's name or of its state.</summary>
+    public static bool Matches(Snapshot state, Stack stack, string[] words)
+    {
+        var others = Array.FindAll(words, word => !stack.Name.Contains(word, StringComparison.OrdinalIgnoreCase));
+        if (others is [])
+            return true;
+
+        var text = FormatState(state, StackItemMapper.ToItem(state, stack));
+        return Array.TrueForAll(others, word => text.Contains(word, StringComparison.OrdinalIgnoreCase));
     }
 
     /// <param name="saved">The volumes and host folders that a schedule saves.</param>
@@ -97,7 +115,27 @@ internal static class StackStatusMapper
             service.Container.BuiltImage,
             item.Ports,
             [.. urls]
-        );
+        )
+        {
+            DisplayState = FormatState(item),
+        };
+    }
+
+    private static string FormatState(Snapshot state, StackItem stack) =>
+        state
+            .GetServices(stack.Name)
+            .Any(service => service is { FailingRequests: not null, IsStopped: false, IsRemoved: false })
+            ? Failing
+            : stack.State;
+
+    private static string FormatState(ServiceItem service)
+    {
+        if (service.InService == 0)
+            return service.State == "degraded" ? "down" : service.State;
+
+        return service.Conditions.Any(condition => condition.Type == ConditionType.RequestsFailing)
+            ? Failing
+            : service.State;
     }
 
     private static string? GetCertificateState(Snapshot state, string? tls, string? host, DateTimeOffset now)

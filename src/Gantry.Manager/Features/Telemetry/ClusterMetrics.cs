@@ -7,7 +7,6 @@ using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Certificates;
-using Gantry.Model.Conditions;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
 using Gantry.Model.Nodes;

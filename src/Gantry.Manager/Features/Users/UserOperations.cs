@@ -100,7 +100,13 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                 now,
                 isNew ? EventType.UserCreated : EventType.UserUpdated,
                 $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}{FormatSignIn(next)}{(hasNewPassword ? ", new password" : "")}{FormatTotp(existing, next)}."
-            )
+            ) with
+            {
+                Difference = EventDifference.FromSettings(
+                    ("roles", FormatRoles(existing), FormatRoles(next)),
+                    ("allow", string.Join(", ", existing.AllowRules), string.Join(", ", next.AllowRules))
+                ),
+            }
         );
         return next;
     }
@@ -164,7 +170,13 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                         time.GetUtcNow(),
                         EventType.GroupUpdated,
                         $"{call.Actor} changed group {name}: {string.Join(", ", group.Roles)}{FormatRules(group.AllowRules)}{string.Concat(group.SsoGroups.Select(value => $", SSO group {value}"))}."
-                    )
+                    ) with
+                    {
+                        Difference = EventDifference.FromSettings(
+                            ("roles", string.Join(", ", before?.Roles ?? []), string.Join(", ", group.Roles)),
+                            ("allow", string.Join(", ", before?.AllowRules ?? []), string.Join(", ", group.AllowRules))
+                        ),
+                    }
                 );
                 return group;
             },

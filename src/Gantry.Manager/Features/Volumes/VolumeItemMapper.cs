@@ -6,6 +6,7 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.Volumes;
@@ -23,9 +24,28 @@ internal static class VolumeItemMapper
             .Where(name => state.FindVolume(name) is null)
             .Order(StringComparer.Ordinal);
         return state
-            .Volumes.Where(volume => !VolumeNameTemplate.IsTemplate(volume.Name) && !IsRemovedCopy(state, volume))
+            .Volumes.Where(volume => IsListed(state, volume))
             .Select(volume => ToItem(state, volume, users))
             .Concat(retained.Select(name => FindRetained(state, name)).OfType<VolumeItem>());
+    }
+
+    /// <summary>Returns the volumes of some stacks, without the cost of the others.</summary>
+    public static IEnumerable<VolumeItem> GetOfStacks(Snapshot state, HashSet<string> stacks)
+    {
+        var users = GetUsers(state);
+        return ListOwned(state, stacks).Select(volume => ToItem(state, volume, users));
+    }
+
+    /// <summary>Returns the names of the volumes of these stacks for which <see cref="VolumeItem.LacksBackup"/> holds.</summary>
+    public static List<string> ListUnsaved(Snapshot state, IEnumerable<Stack> stacks)
+    {
+        var users = GetUsers(state);
+        return
+        [
+            .. ListOwned(state, [.. stacks.Select(stack => stack.Name)])
+                .Where(volume => LacksBackup(state, volume, users))
+                .Select(volume => volume.Name),
+        ];
     }
 
     /// <summary>Also finds a kept or standby copy by its own name, although lists show it with its volume.</summary>
@@ -51,6 +71,17 @@ internal static class VolumeItemMapper
         state.Volumes.Any(volume => VolumeNameTemplate.Matches(volume.Name, name))
         || Find(state, name) is not null
         || state.Nodes.Any(node => node.ForeignVolumes.Contains(name));
+
+    private static IEnumerable<Volume> ListOwned(Snapshot state, HashSet<string> stacks) =>
+        state.Volumes.Where(volume => volume.Stack is { } stack && stacks.Contains(stack) && IsListed(state, volume));
+
+    private static bool IsListed(Snapshot state, Volume volume) =>
+        !VolumeNameTemplate.IsTemplate(volume.Name) && !IsRemovedCopy(state, volume);
+
+    private static bool LacksBackup(Snapshot state, Volume volume, ILookup<string, string> users) =>
+        volume.Spec.IsPersistent
+        && users.Contains(volume.Name)
+        && !DataInventory.Read(state).ListBackups(volume.Name).Any(copy => copy.ProtectsCurrentData);
 
     private static ILookup<string, string> GetUsers(Snapshot state) =>
         (
@@ -95,7 +126,7 @@ internal static class VolumeItemMapper
             StaleNodes = GetNames(state, volume.StaleNodes.Except(newer)),
             BackedUpAt = backedUpAt,
             DumpedAt = data.ListDumps(volume.Name).FirstOrDefault(copy => copy.ProtectsCurrentData)?.At,
-            LacksBackup = backedUpAt is null && users.Contains(volume.Name) && volume.Spec.IsPersistent,
+            LacksBackup = LacksBackup(state, volume, users),
             Copies = ListCopies(state, volume.Name),
             Conditions = conditions,
             Problem = conditions is [var problem, ..] ? $"{problem.Message} {problem.Fix}" : volume.Spec.WaitReason,

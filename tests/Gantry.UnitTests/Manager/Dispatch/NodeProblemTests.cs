@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
-using Gantry.Model.Conditions;
+using Gantry.Model.Api;
 using Gantry.Model.Migrations;
 using Gantry.Model.Nodes;
 using Gantry.Wire;

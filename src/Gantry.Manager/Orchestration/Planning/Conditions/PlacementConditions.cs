@@ -2,6 +2,7 @@ using Gantry.Manager.Orchestration.Planning.Rebalancing;
 using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Services;
 

@@ -1,5 +1,6 @@
 using Gantry.Manager.Orchestration.Reconcile.Stacks;
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
 using Gantry.Model.Services;

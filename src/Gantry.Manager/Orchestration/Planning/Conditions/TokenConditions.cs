@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Users;
 

@@ -1,7 +1,8 @@
 using System.Text.Json.Serialization;
+using Gantry.Model.Conditions;
 using Gantry.Model.Json;
 
-namespace Gantry.Model.Conditions;
+namespace Gantry.Model.Api;
 
 /// <summary>Something that is wrong with an object. An object has at most one of each type, and none if it is well.</summary>
 /// <param name="Kind">What the subject is: one of the constants of this type.</param>
@@ -29,6 +30,14 @@ public sealed record Condition(string Kind, string Subject, string Type, string 
 
     /// <summary>The stack that the object belongs to; null if there is none.</summary>
     public string? Stack { get; init; }
+
+    /// <summary>The page of the web UI that has the details. Only in a status report; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Page { get; init; }
+
+    /// <summary>What the caller can do about it. Only in a status report; null if there is nothing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public NextAction? Action { get; init; }
 }
 
 /// <summary>How certain a condition is.</summary>

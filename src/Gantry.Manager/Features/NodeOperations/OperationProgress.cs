@@ -1,0 +1,101 @@
+using Gantry.Client.Routes;
+using Gantry.Manager.Changes;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.NodeOperations;
+
+namespace Gantry.Manager.Features.NodeOperations;
+
+/// <summary>Tells how far the operations of one request have come. Pure.</summary>
+internal static class OperationProgress
+{
+    public static void ReportProgressOf(this MutatingApiRequest request, int operation) =>
+        request.ReportProgressAt(OperationApi.GetProgress.Bind($"{operation}"));
+
+    public static ChangeProgress Read(Snapshot state, NodeOperation requested, Caller caller, DateTimeOffset now)
+    {
+        var batch = state.GetAll<NodeOperation>().Where(operation => operation.Batch == requested.Batch).ToList();
+        var page = GetPage(state, requested);
+        if (batch.Find(operation => operation.IsActive) is { } next)
+            return DescribeActive(
+                state,
+                batch.Find(operation => operation.State == NodeOperationState.Running) ?? next
+            ) with
+            {
+                Page = page,
+            };
+
+        var stopped = batch.FindAll(operation => operation.HasStopped);
+        if (stopped is [var first, ..])
+            return new ChangeProgress(
+                ChangeProgressState.Failed,
+                $"{Describe(state, first)} {(first.State == NodeOperationState.Cancelled ? "was cancelled" : "failed")}."
+            )
+            {
+                Problems = [.. stopped.Select(operation => operation.Problem).OfType<string>().Distinct()],
+                NextStep = first.CanRetry && caller.Access >= AccessLevel.Admin ? CreateRetry(first) : null,
+                Page = page,
+            };
+
+        var done = $"{Describe(state, batch[^1])} is done.";
+        var volumes = batch.SelectMany(operation => ListVolumes(state, operation)).ToList();
+        var progress = VolumeUserProgress.Read(
+            state,
+            volumes,
+            batch.Max(operation => operation.EndedAt) ?? now,
+            now,
+            done
+        );
+        return progress with { Page = progress.Page ?? page };
+    }
+
+    /// <summary>Returns the subject of a sentence, such as <c>The reboot of node two</c>.</summary>
+    public static string Describe(Snapshot state, NodeOperation operation)
+    {
+        var name = operation.Subject.Split('/')[^1];
+        var node = operation.NodeId is { } id ? $" on node {state.GetNodeName(id)}" : "";
+        return operation.Type switch
+        {
+            NodeOperationType.Reboot => $"The reboot of node {name}",
+            NodeOperationType.MoveVolume => $"The move of {name}",
+            NodeOperationType.FailOverVolume => $"The failover of {name}",
+            NodeOperationType.RestoreVolumes => $"The restore of {Quantity.FormatNames(operation.Restore!.Volumes)}",
+            _ => $"Operation {operation.Id} ({operation.Type} of {operation.Subject}{node})",
+        };
+    }
+
+    private static ChangeProgress DescribeActive(Snapshot state, NodeOperation operation)
+    {
+        var copied = operation.Progress is { } progress
+            ? $": {ByteSizeFormatter.Format(progress.Bytes)} of {ByteSizeFormatter.Format(progress.TotalBytes)}"
+            : "";
+        var verb = operation.State == NodeOperationState.Running ? "is running" : "is queued";
+        return new ChangeProgress(ChangeProgressState.Running, $"{Describe(state, operation)} {verb}{copied}.")
+        {
+            Problems = state.ToItem(operation).Message is { } message ? [message] : [],
+        };
+    }
+
+    private static NextStep CreateRetry(NodeOperation operation) =>
+        new("Try again with", $"gantry operation retry {operation.Id}")
+        {
+            Action = OperationApi.Retry.Bind($"{operation.Id}").ToAction("Try again"),
+        };
+
+    private static IEnumerable<string> ListVolumes(Snapshot state, NodeOperation operation) =>
+        operation.Restore?.Volumes
+        ?? operation.Failover?.Volumes
+        ?? state.Volumes.Where(volume => volume.Move?.Operation == operation.Id).Select(volume => volume.Name);
+
+    private static string GetPage(Snapshot state, NodeOperation operation)
+    {
+        if (!operation.CopiesData)
+            return operation.Type == NodeOperationType.Reboot
+                ? $"nodes/{operation.Subject.Split('/')[^1]}"
+                : "provisioning";
+
+        var stack = ListVolumes(state, operation).Select(name => state.FindVolume(name)?.Stack).FirstOrDefault();
+        return stack is null ? "volumes" : $"stacks/{stack}?tab=data";
+    }
+}

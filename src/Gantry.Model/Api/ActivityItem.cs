@@ -1,0 +1,17 @@
+namespace Gantry.Model.Api;
+
+/// <summary>Something that a user or a commit did.</summary>
+/// <param name="Id">Opaque. As <c>before</c>, it selects the older items.</param>
+/// <param name="Type">The type of its event.</param>
+/// <param name="Difference">What changed, one line for each setting; empty if the message says all.</param>
+/// <param name="Page">The page of the web UI that has the details; null if there is none.</param>
+public sealed record ActivityItem(
+    string Id,
+    DateTimeOffset At,
+    string Actor,
+    string Type,
+    string Message,
+    string? Stack,
+    IReadOnlyList<string> Difference,
+    string? Page
+);
