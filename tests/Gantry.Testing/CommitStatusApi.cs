@@ -17,12 +17,15 @@ internal sealed class CommitStatusApi(bool isGitLab = false)
     /// <summary>Whether it stores a status, but answers as a proxy that has lost the connection.</summary>
     public bool LosesAnswers { get; set; }
 
-    /// <summary>Returns the states that a commit has had, oldest first, each with its link.</summary>
+    /// <summary>Returns the link of the last status of a commit.</summary>
+    public string? FindLink(string commit) => _posted.Last(status => status.Commit == commit).Link;
+
+    /// <summary>Returns the states that a commit has had, oldest first; a success with its link.</summary>
     public List<string> List(string commit, string stack = "shop") =>
         [
             .. _posted
                 .Where(status => status.Commit == commit && status.Name == $"gantry/{stack}")
-                .Select(status => $"{status.State} {status.Link}".TrimEnd()),
+                .Select(status => status.State == "success" ? $"{status.State} {status.Link}".TrimEnd() : status.State),
         ];
 
     public async Task ServeAsync(HttpContext http)

@@ -15,6 +15,9 @@ public static class BackupApi
     public static ApiRoute<RunBackupRequest, BackupItem> Run => new(HttpMethod.Post, "/v1/backups/run");
     public static ApiRoute<RunBackupRequest, BackupItem> Verify => new(HttpMethod.Post, "/v1/backups/verify");
     public static ApiRoute<RestoreBackupRequest, RestorePlan> Restore => new(HttpMethod.Post, "/v1/backups/restore");
+    public static ApiRoute<ChangeProgress> GetProgress => new(HttpMethod.Get, "/v1/backups/progress");
+    public static ApiRoute<LoadDumpRequest, NodeOperationItem> LoadDump =>
+        new(HttpMethod.Post, "/v1/backups/{backup}/load");
     public static ApiRoute<Stream> ReadFile => new(HttpMethod.Get, "/v1/backups/{backup}/file");
     public static ApiRoute<BackupFileItem> Remove => new(HttpMethod.Delete, "/v1/backups/{backup}");
     public static ApiRoute<BackupFileItem> Pin => new(HttpMethod.Post, "/v1/backups/{backup}/pin");
@@ -25,5 +28,6 @@ public static class BackupApi
     public static ApiRoute<BackupSettingsRequest, BackupItem> Configure => new(HttpMethod.Post, "/v1/backups/settings");
     public static ApiRoute<ConfirmRestoreRequest, RestoreItem> ConfirmRestore =>
         new(HttpMethod.Post, "/v1/cluster/restore/confirm");
+    public static ApiRoute<ChangeProgress> GetRestoreProgress => new(HttpMethod.Get, "/v1/cluster/restore/progress");
     public static ApiRoute<ClusterCopy> ResumeCopy => new(HttpMethod.Post, "/v1/cluster/copy/resume");
 }

@@ -9,6 +9,7 @@ public static class JobApi
     public static ApiRoute<ListResponse<JobItem>> List => new(HttpMethod.Get, "/v1/jobs");
     public static ApiRoute<ListResponse<JobRun>> ListRuns => new(HttpMethod.Get, "/v1/services/{service}/runs");
     public static ApiRoute<JobRun> Run => new(HttpMethod.Post, "/v1/services/{service}/runs");
+    public static ApiRoute<ChangeProgress> GetProgress => new(HttpMethod.Get, "/v1/services/{service}/runs/progress");
     public static ApiRoute<CancelJobRunsRequest, JobItem> Cancel =>
         new(HttpMethod.Post, "/v1/services/{service}/runs/cancel");
     public static ApiRoute<OneOffCommandRequest, JobRun> RunOnce =>

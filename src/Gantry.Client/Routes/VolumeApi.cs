@@ -17,6 +17,7 @@ public static class VolumeApi
     public static ApiRoute<VolumeResetRequest, VolumeItem> Reset => new(HttpMethod.Post, "/v1/volumes/{volume}/reset");
     public static ApiRoute<VolumeFailoverRequest, RestorePlan> FailOver =>
         new(HttpMethod.Post, "/v1/volumes/{volume}/failover");
+    public static ApiRoute<ChangeProgress> GetProgress => new(HttpMethod.Get, "/v1/volumes/{volume}/progress");
     public static ApiRoute<Stream> BackUp => new(HttpMethod.Get, "/v1/volumes/{volume}/archive");
     public static ApiRoute<WebSocket> Restore => new(HttpMethod.Get, "/v1/volumes/{volume}/restore");
 }

@@ -18,15 +18,26 @@ internal static class TaskCommandRunner
     /// <param name="output">Receives the standard output.</param>
     /// <returns>Why the command failed, for display; null if it succeeded.</returns>
     /// <exception cref="NodeOperationException">The task's node cannot be reached.</exception>
-    public static async Task<string?> RunAsync(
+    public static Task<string?> RunAsync(
         NodeClient nodeClient,
         ServiceTask task,
         IReadOnlyList<string> command,
         Stream output,
         CancellationToken ct
+    ) => RunAsync(nodeClient, task, command, input: null, output, ct);
+
+    /// <param name="input">The standard input; null for none.</param>
+    /// <inheritdoc cref="RunAsync(NodeClient, ServiceTask, IReadOnlyList{string}, Stream, CancellationToken)"/>
+    public static async Task<string?> RunAsync(
+        NodeClient nodeClient,
+        ServiceTask task,
+        IReadOnlyList<string> command,
+        Stream? input,
+        Stream output,
+        CancellationToken ct
     )
     {
-        var result = await ExecuteAsync(nodeClient, task, command, input: null, output, ct);
+        var result = await ExecuteAsync(nodeClient, task, command, input, output, ct);
         var errors = string.Concat(result.Errors.TakeLast(MaxShownLength)).ReplaceLineEndings(" ");
         return result.ExitCode switch
         {
@@ -36,7 +47,7 @@ internal static class TaskCommandRunner
         };
     }
 
-    /// <param name="input">Is sent before any output is read; null for none.</param>
+    /// <param name="input">The standard input; null for none.</param>
     /// <param name="output">Receives the standard output.</param>
     /// <returns>The exit code and the end of the standard error; or null, and why there is no exit code.</returns>
     /// <exception cref="NodeOperationException">The task's node cannot be reached.</exception>
@@ -51,9 +62,29 @@ internal static class TaskCommandRunner
     {
         await using var worker = await nodeClient.OpenAsync(task.NodeId!.Value, new NodeCommand.Exec(task.Id), ct);
         await SendAsync(worker, new ExecControlMessage(new ExecRequest(command, Stdin: input is not null)), ct);
-        if (input is not null)
-            await SendInputAsync(worker, input, ct);
 
+        // A command stops reading while nobody takes its output.
+        using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var reading = ReadResultAsync(worker, output, stopCts.Token);
+        var sending = input is null ? Task.CompletedTask : SendInputAsync(worker, input, stopCts.Token);
+        try
+        {
+            await await Task.WhenAny(reading, sending);
+            return await reading;
+        }
+        finally
+        {
+            await stopCts.CancelAsync();
+            await Task.WhenAll(reading, sending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private static async Task<(int? ExitCode, string Errors)> ReadResultAsync(
+        Stream worker,
+        Stream output,
+        CancellationToken ct
+    )
+    {
         var errors = "";
         while (await ExecFrame.ReadFromAsync(worker, ct) is { } frame)
         {
@@ -75,7 +106,18 @@ internal static class TaskCommandRunner
     {
         var buffer = new byte[InputFrameBytes];
         while (await input.ReadAsync(buffer, ct) is > 0 and var count)
-            await new ExecFrame(ExecChannel.Stdin, buffer.AsMemory(0, count)).WriteToAsync(worker, ct);
+        {
+            try
+            {
+                await new ExecFrame(ExecChannel.Stdin, buffer.AsMemory(0, count)).WriteToAsync(worker, ct);
+            }
+            catch (IOException)
+            {
+                // The command has ended early, and its result says why.
+                return;
+            }
+        }
+
         await SendAsync(worker, new ExecControlMessage(StdinEnded: true), ct);
     }
 

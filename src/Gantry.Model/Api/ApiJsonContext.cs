@@ -64,6 +64,7 @@ namespace Gantry.Model.Api;
 [JsonSerializable(typeof(WatchEvent<DrainBlockingTask>))]
 [JsonSerializable(typeof(DrainPlan))]
 [JsonSerializable(typeof(EventIntegrityReport))]
+[JsonSerializable(typeof(LoadDumpRequest))]
 [JsonSerializable(typeof(ListResponse<ActivityItem>))]
 [JsonSerializable(typeof(ListResponse<AlertItem>))]
 [JsonSerializable(typeof(ListResponse<EventItem>))]

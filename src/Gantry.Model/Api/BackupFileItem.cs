@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Backups;
 
 namespace Gantry.Model.Api;
@@ -16,6 +17,10 @@ public sealed record BackupFileItem(string Name, string Location, long Bytes, Da
 
     /// <summary>Whether one of its volumes was restored, reset or created again since.</summary>
     public bool IsOtherLineage { get; init; }
+
+    /// <summary>For a dump of PostgreSQL: a command that loads it into a new database. Otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? LoadCommand { get; init; }
 
     /// <summary>Returns why the retention does not apply to it, for display; empty if it does.</summary>
     public IEnumerable<string> DescribeHolds()

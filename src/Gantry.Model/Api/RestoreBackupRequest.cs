@@ -31,6 +31,17 @@ public sealed record VolumeFailoverRequest(string? Node = null, DateTimeOffset? 
 /// <param name="Warnings">What a user must know before agreeing to it.</param>
 public sealed record RestorePlan(int Batch, IReadOnlyList<RestoredVolume> Volumes, IReadOnlyList<string> Warnings)
 {
+    /// <summary>What it does, and the facts of the <see cref="Warnings"/> without their commands.</summary>
+    public IReadOnlyList<string> Effects
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+
+    /// <summary>The generated secrets that the data may need, and that the other stack does not get. Null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? UncopiedSecrets { get; init; }
+
     /// <summary>The dangers that were not accepted. Only a dry run has any; null if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Danger>? Dangers { get; init; }

@@ -69,6 +69,9 @@ public sealed record NodeOperation(int Id, NodeOperationType Type, string Subjec
     /// <summary>Set for <see cref="NodeOperationType.FailOverVolume"/>.</summary>
     public FailoverInput? Failover { get; init; }
 
+    /// <summary>Set for <see cref="NodeOperationType.LoadDump"/>.</summary>
+    public DumpLoad? Dump { get; init; }
+
     /// <summary>Set for <see cref="NodeOperationType.Import"/>.</summary>
     public ImportInput? Import { get; init; }
 
@@ -101,6 +104,7 @@ public sealed record NodeOperation(int Id, NodeOperationType Type, string Subjec
                 or NodeOperationType.SnapshotStack
                 or NodeOperationType.FailOverVolume
                 or NodeOperationType.BuildCommit
+                or NodeOperationType.LoadDump
             );
 
     /// <summary>Whether it moves, backs up or restores data.</summary>
@@ -112,6 +116,7 @@ public sealed record NodeOperation(int Id, NodeOperationType Type, string Subjec
                 or NodeOperationType.BackUpVolumes
                 or NodeOperationType.SnapshotStack
                 or NodeOperationType.RestoreVolumes
+                or NodeOperationType.LoadDump
                 or NodeOperationType.DrillBackup
                 or NodeOperationType.MaintainRepository
                 or NodeOperationType.SyncStandby

@@ -46,4 +46,7 @@ public enum NodeOperationType
 
     /// <summary>Builds the images of a commit, and deploys it.</summary>
     BuildCommit,
+
+    /// <summary>Passes the dump of a backup to a command in a container.</summary>
+    LoadDump,
 }

@@ -1,4 +1,6 @@
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
+using Gantry.Model.Api;
 using Gantry.SimulatedTests.Simulation;
 
 namespace Gantry.SimulatedTests.Backups;
@@ -55,6 +57,47 @@ public sealed class StackRefreshTests
         Assert.Equal("staging", Read(cluster, "staging_db", "/run/secrets/key"));
         Assert.Equal("prod", Read(cluster, "staging_db", "/data/owner"));
         Assert.DoesNotContain("--copy-secrets", second.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_review_has_the_danger_and_offers_to_copy_the_secrets()
+    {
+        await using var cluster = await StartAsync();
+        var admin = new PageUser(cluster);
+
+        var review = await admin.ReviewAsync(BackupApi.Restore.Bind(new RestoreBackupRequest("prod", As: "staging")));
+        var copying = PageUser.ToRequest(review.Alternative);
+        var progress = await admin.FollowAsync(
+            copying with
+            {
+                Path = $"{copying.Path}?accept={review.Dangers.Single().Name}",
+            }
+        );
+
+        Assert.All(review.Effects.Append(review.Dangers[0].Message), text => Assert.DoesNotMatch("gantry | --", text));
+        Assert.Equal((ChangeProgressState.Succeeded, "stacks/staging?tab=data"), (progress.State, progress.Page));
+        Assert.Equal("prod", Read(cluster, "staging_db", "/data/owner"));
+        Assert.Equal(
+            Read(cluster, "prod_db", "/run/secrets/password"),
+            Read(cluster, "staging_db", "/run/secrets/password")
+        );
+    }
+
+    [Fact]
+    public async Task A_stack_is_restored_in_place_after_the_step_that_its_refusal_offers()
+    {
+        await using var cluster = await StartAsync();
+        var (admin, restore) = (new PageUser(cluster), BackupApi.Restore.Bind(new RestoreBackupRequest("prod")));
+
+        var stop = (await admin.GetRefusalAsync(restore.AsReview())).NextStep?.Action;
+        await cluster.RunAsync("stack stop prod");
+        var progress = await admin.FollowAsync(restore);
+
+        Assert.Equal((StackApi.Stop.Bind("prod").Path, true), (stop?.Path, stop?.IsPreparation));
+        Assert.Equal(
+            (ChangeProgressState.Succeeded, StackApi.Start.Bind("prod").Path),
+            (progress.State, progress.NextStep?.Action?.Path)
+        );
     }
 
     private static string Read(TestCluster cluster, string service, string path) =>

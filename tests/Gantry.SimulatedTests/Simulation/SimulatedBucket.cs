@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Gantry.Model.Backups;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -27,6 +28,8 @@ internal sealed class SimulatedBucket : IAsyncDisposable
     }
 
     public bool RefusesRequests { get; set; }
+
+    public S3Address Address => new($"s3://{Name}", _app.Urls.Single(), "us-east-1");
 
     public List<string> Keys => [.. _keys.Keys.Order(StringComparer.Ordinal)];
 

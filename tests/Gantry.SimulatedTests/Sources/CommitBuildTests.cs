@@ -183,6 +183,7 @@ public sealed class CommitBuildTests
         Assert.Contains(reason, source.Problem, StringComparison.Ordinal);
         Assert.Equal(version != "slow", source.Problem!.EndsWith("the last line", StringComparison.Ordinal));
         Assert.Equal("failure", api.List(commit)[^1]);
+        Assert.EndsWith($"/jobs?job={source.BuildJob}&run=1", api.FindLink(commit), StringComparison.Ordinal);
         Assert.Equal([containers], shop.Cluster.ListContainerIds());
         Assert.Equal(2, shop.Builder.Builds.Count);
         await shop.Cluster.RunAsync("source sync shop", ExitCode.DeploymentFailed);

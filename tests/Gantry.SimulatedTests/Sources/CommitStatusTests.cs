@@ -30,6 +30,7 @@ public sealed class CommitStatusTests
         var bad = await CommitAsync(shop, routed.Replace("v2", "bad2", StringComparison.Ordinal));
         await WaitForAsync(shop, api, bad, failure);
         Assert.Equal(["pending", failure], api.List(bad));
+        Assert.Matches(@"^https://.+/deployments/\w+$", api.FindLink(bad));
         shop.AssertRuns("v2");
     }
 

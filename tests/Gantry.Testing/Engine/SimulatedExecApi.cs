@@ -56,13 +56,15 @@ internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExec
             _execs[exec] = (container, body, code);
             if (outcome.ContainerExitCode is { } end)
                 container.End(end, isOutOfMemory: false);
+            var output = new SimulatedProcessConnection([
+                .. BuildFrame(OutputStreamType.StandardOutput, outcome.Output, tty),
+                .. BuildFrame(OutputStreamType.StandardError, outcome.Errors, tty),
+            ]);
+            var reader = outcome.OnInput is null ? null : new InputReadingConnection(output, outcome.OnInput);
             return new ExecProcessConnection(
-                new SimulatedProcessConnection([
-                    .. BuildFrame(OutputStreamType.StandardOutput, outcome.Output, tty),
-                    .. BuildFrame(OutputStreamType.StandardError, outcome.Errors, tty),
-                ]),
+                reader ?? (Stream)output,
                 tty,
-                closeInput: () => { },
+                closeInput: () => reader?.CloseInput(),
                 createError: _ => EngineFaultInjector.Broken(call)
             );
         }

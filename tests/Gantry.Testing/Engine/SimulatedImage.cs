@@ -138,6 +138,9 @@ internal sealed record SimulatedCommandResult(int ExitCode, string Output)
 {
     public string Errors { get; init; } = "";
 
+    /// <summary>If set, the command ends only after its standard input, and passes that here.</summary>
+    public Action<byte[]>? OnInput { get; init; }
+
     public TimeSpan Duration { get; init; }
 
     /// <summary>The exit code with which the command ends its container; null if that keeps running.</summary>

@@ -19,7 +19,12 @@ public sealed class NextStepTests
     };
 
     public static TheoryData<string> Commands =>
-        [.. typeof(NextSteps).GetMethods(BindingFlags.Public | BindingFlags.Static).Select(CreateCommand)];
+        [
+            .. new[] { typeof(NextSteps), typeof(DataNextSteps) }
+                .SelectMany(type => type.GetMethods(BindingFlags.Public | BindingFlags.Static))
+                .Select(CreateCommand)
+                .Distinct(),
+        ];
 
     [Theory]
     [MemberData(nameof(Commands))]

@@ -287,11 +287,8 @@ internal static class BackupCommands
             .With(ids, shared.Common.Yes)
             .WithAction(shared, async (context, ct) =>
             {
-                var question = $"Remove backup {string.Join(", ", context.Get(ids))}? This cannot be undone.";
-                if (
-                    !context.Get(shared.Common.Yes)
-                    && !await ConfirmationPrompt.ConfirmAsync(context.Printer, question, ct)
-                )
+                var question = $"Remove backup {string.Join(", ", context.Get(ids))}?";
+                if (!await context.ConfirmEffectsAsync(context.Get(ids).Select(BackupApi.Remove.Bind), question, ct))
                     return ExitCode.Error;
                 return await ChangeEachAsync(context, context.Get(ids), BackupApi.Remove, ct);
             });

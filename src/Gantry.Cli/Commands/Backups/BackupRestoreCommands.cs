@@ -173,6 +173,11 @@ internal static class BackupRestoreCommands
             ]);
         printer.WriteTable(table);
         printer.Flush();
+        context.PrintEffects(
+            plan.Effects.Where(effect =>
+                !plan.Warnings.Any(warning => warning.StartsWith(effect, StringComparison.Ordinal))
+            )
+        );
         foreach (var warning in plan.Warnings)
             printer.WriteWarning(warning);
         if (context.IsDryRun)

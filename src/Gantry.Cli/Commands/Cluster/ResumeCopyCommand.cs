@@ -13,14 +13,7 @@ internal static class ResumeCopyCommand
             .With(shared.Common.Yes)
             .WithAction(shared, async (context, ct) =>
             {
-                if (
-                    !context.Get(shared.Common.Yes)
-                    && !await ConfirmationPrompt.ConfirmAsync(
-                        context.Printer,
-                        $"{ClusterCopy.ResumeWarning} Resume?",
-                        ct
-                    )
-                )
+                if (!await context.ConfirmEffectsAsync([BackupApi.ResumeCopy], "Resume the copy?", ct))
                     return ExitCode.Error;
                 await context.Api.CallAsync(BackupApi.ResumeCopy, ct);
                 context.Printer.WriteLine(

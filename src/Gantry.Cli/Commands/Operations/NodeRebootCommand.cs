@@ -19,17 +19,16 @@ internal static class NodeRebootCommand
             .With(node, force, shared.Common.Detach, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var operation = await context.ChangeAsync(
-                    NodeApi.Reboot.Bind(
-                        await NodeNameResolver.ResolveAsync(context, context.Get(node), ct),
-                        new RebootRequest(context.Get(force))
-                    ),
-                    ct
+                var request = NodeApi.Reboot.Bind(
+                    await NodeNameResolver.ResolveAsync(context, context.Get(node), ct),
+                    new RebootRequest(context.Get(force))
                 );
                 if (context.IsDryRun)
-                    context.Printer.WriteLine($"Would reboot {operation.Node}.");
+                    await context.PrintEffectsAsync(request, ct);
                 else
-                    await new OperationMonitor(context, operation.Batch).FollowAsync(ct);
+                    await new OperationMonitor(context, (await context.Api.CallAsync(request, ct)).Batch).FollowAsync(
+                        ct
+                    );
                 return ExitCode.Ok;
             });
     }

@@ -40,17 +40,14 @@ internal sealed class ResourceClient(CommandContext context, ResourceKind kind)
     /// <param name="isConfirmed">False asks the user first.</param>
     public async Task<int> RemoveAsync(string name, bool deletesData, bool isConfirmed, CancellationToken ct)
     {
-        // The preview rejects an unknown resource, or one in use, before the confirmation prompt.
-        var preview = await context.Api.CallAsync(CreateDelete(name, deletesData, isDryRun: true), ct);
-        var change =
-            $"{_names.Noun} {name} from {string.Join(", ", preview.Spec.Nodes)}, and {(deletesData ? "delete" : "keep")} its {(kind == ResourceKind.Swarm ? "volumes" : "data")}";
+        // The review rejects an unknown resource, or one in use, before the confirmation prompt.
+        if (context.IsDryRun || !isConfirmed)
+            await context.PrintEffectsAsync(CreateDelete(name, deletesData, isDryRun: true), ct);
         if (context.IsDryRun)
-        {
-            context.Printer.WriteLine($"Would remove {change}.");
             return ExitCode.Ok;
-        }
 
-        return isConfirmed || await ConfirmationPrompt.ConfirmAsync(context.Printer, $"Remove {change}?", ct)
+        return
+            isConfirmed || await ConfirmationPrompt.ConfirmAsync(context.Printer, $"Remove {_names.Noun} {name}?", ct)
             ? await SendAsync(CreateDelete(name, deletesData, isDryRun: false), ct)
             : ExitCode.Error;
     }

@@ -49,12 +49,10 @@ internal static class VolumeHomeCommands
                 var target = request.Node ?? chosen?.Node;
                 var label =
                     $"the copy {(request.Copy is null ? "" : $"{request.Copy} ")}{(target is null ? "" : $"on {target}")}".TrimEnd();
-                if (chosen is { IsOtherLineage: true })
-                    context.Printer.WriteWarning($"The copy on {target} is of another lineage than the current data.");
                 return await ChangeAsync(
                     context,
                     VolumeApi.Use.Bind(name, request),
-                    $"Use {label} for volume {name}? Services will not see changes that only other copies have.",
+                    $"Use {label} for volume {name}?",
                     $"Volume {name} {(context.IsDryRun ? "would use" : "now uses")} {label}.",
                     new VolumeServiceMonitor(context, name, target ?? ""),
                     ct
@@ -128,15 +126,7 @@ internal static class VolumeHomeCommands
         CancellationToken ct
     )
     {
-        // Run a dry run first, so that errors appear before the confirmation prompt.
-        var volume = await context.Api.CallAsync(change.AsDryRun(), ct);
-        var standby = volume.Copies.FirstOrDefault(copy => copy is { Kind: DataCopyKind.Standby, At: not null });
-        if (standby is not null)
-            context.Printer.WriteWarning(
-                $"Node {standby.Node} has a standby copy from {standby.At:u}, which will be kept under another name. To use it instead: gantry volume failover {volume.Name}"
-            );
-        if ((await context.Api.CallAsync(NodeApi.List, ct)).Items.Any(other => other.State != NodeState.Ready))
-            context.Printer.WriteWarning(OldHomeWarning.Text);
+        await context.PrintEffectsAsync(change, ct);
         if (!context.IsDryRun)
         {
             if (

@@ -66,6 +66,8 @@ internal static class VolumeMoveCommand
         context.Printer.WriteLine(
             $"{(context.IsDryRun ? "Would move" : "Moving")} {string.Join(", ", move.Volumes)} from {move.From} to {move.To}."
         );
+        if (context.IsDryRun)
+            await context.PrintEffectsAsync(VolumeApi.Move.Bind(volume, request), ct);
         context.Printer.Flush();
         return context.IsDryRun || isDetached ? ExitCode.Ok : await FollowAsync(context, volume, move, ct);
     }

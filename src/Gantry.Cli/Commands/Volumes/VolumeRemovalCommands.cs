@@ -116,9 +116,15 @@ internal static class VolumeRemovalCommands
     )
     {
         var texts = volumes.ConvertAll(v => Describe(v, withCopies));
+        var requests = volumes.ConvertAll(v => CreateRequest(v.Name, node).WithQuery("copies", withCopies));
         if (context.IsDryRun)
         {
-            texts.ForEach(t => context.Printer.WriteLine($"Would remove volume {t}."));
+            foreach (var (text, request) in texts.Zip(requests))
+            {
+                context.Printer.WriteLine($"Would remove volume {text}.");
+                await context.PrintEffectsAsync(request, ct);
+            }
+
             return ExitCode.Ok;
         }
 
@@ -126,10 +132,7 @@ internal static class VolumeRemovalCommands
             volumes.Count == 1
                 ? $"Remove volume {texts[0]} and its data?"
                 : $"Remove {volumes.Count} volumes and their data: {string.Join("; ", texts)}?";
-        if (
-            !context.Get(context.Common.Yes)
-            && !await ConfirmationPrompt.ConfirmAsync(context, preview: null, question, ct)
-        )
+        if (!await context.ConfirmEffectsAsync(requests, question, ct))
             return ExitCode.Error;
         return await PerObjectCommandRunner.RunAsync(
             context,

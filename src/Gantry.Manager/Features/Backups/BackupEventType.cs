@@ -5,6 +5,7 @@ internal static class BackupEventType
 {
     public const string CheckFailed = "backup.check_failed";
     public const string Configured = "backup.configured";
+    public const string DumpLoadStarted = "backup.load_started";
     public const string Downloaded = "backup.downloaded";
     public const string DrillFailed = "backup.drill_failed";
     public const string DrillPassed = "backup.drill_passed";

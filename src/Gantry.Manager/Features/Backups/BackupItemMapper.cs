@@ -40,6 +40,7 @@ internal static class BackupItemMapper
         new(backup.Service, state.GetRepository(backup).Location, backup.Snapshots.Sum(s => s.Bytes), backup.CreatedAt)
         {
             Backup = backup,
+            LoadCommand = LoadCommands.Suggest(state, backup),
             IsOtherLineage = backup.Snapshots.Any(snapshot => state.IsOtherLineage(backup, snapshot)),
             IsOnSameMachine = IsOnSameMachine(state, backup),
         };

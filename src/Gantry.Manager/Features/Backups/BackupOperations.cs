@@ -34,7 +34,8 @@ internal sealed class BackupOperations(
                     tx,
                     call.Actor,
                     BackupEventType.Requested,
-                    $"requested a {(isDrill ? "drill" : "backup")} of {name}"
+                    $"requested a {(isDrill ? "drill" : "backup")} of {name}",
+                    FindStack(tx.State, names[0])
                 );
                 return ToItem(tx.State, names[0]) with { Requested = names };
             },
@@ -106,8 +107,11 @@ internal sealed class BackupOperations(
         return key.Export();
     }
 
-    private void RecordEvent(Transaction tx, Actor actor, string type, string action) =>
-        tx.AddEvent(actor.CreateEvent(time.GetUtcNow(), type, $"{actor} {action}."));
+    private void RecordEvent(Transaction tx, Actor actor, string type, string action, string? stack = null) =>
+        tx.AddEvent(actor.CreateEvent(time.GetUtcNow(), type, $"{actor} {action}.") with { Stack = stack });
+
+    private static string? FindStack(Snapshot state, string plan) =>
+        state.Services.FirstOrDefault(service => service.FullName == BackupPlanId.Parse(plan).Target)?.Stack;
 
     private BackupItem ToItem(Snapshot state, string name) =>
         BackupItemMapper.ToItem(state, BackupPlan.FindAll(state).First(plan => plan.Name == name), time.GetUtcNow());

@@ -82,6 +82,22 @@ internal sealed class BackupRoutes(
             },
             request => RequestAsync(request, isDrill: true)
         );
+        routes.MapRead(
+            AccessLevel.Operate,
+            StackScopedRoleAccess.None,
+            BackupApi.GetProgress,
+            "Returns how far a requested backup or test restore has come. The response to that request has the query.",
+            (http, _) =>
+                Task.FromResult(
+                    BackupProgress.Read(
+                        store.Current,
+                        http.GetQueryText("plan") ?? BackupStatus.Cluster,
+                        http.GetQueryNumber("request", int.MaxValue) ?? 1
+                    )
+                ),
+            ("plan", "What is backed up or tested (default: the cluster)."),
+            ("request", "The number of the request among those for this plan (default: the first).")
+        );
         routes.MapMutation(
             BackupApi.RotateRecoveryKey,
             new RouteMetadata(
@@ -91,6 +107,12 @@ internal sealed class BackupRoutes(
             async request =>
             {
                 request.RejectPrecondition("The recovery key");
+                request.Announce(
+                    ChangeReview.Disruptive(
+                        "The recovery key is replaced. Within minutes, the stored backups open only with the new key.",
+                        "Downloaded backups still need the old one."
+                    )
+                );
                 return new RecoveryKeyItem(await backups.RotateKeyAsync(request.Context, request.Aborted));
             }
         );
@@ -170,6 +192,11 @@ internal sealed class BackupRoutes(
     private async Task<RecoveryKeyItem> ExportKeyAsync(MutatingApiRequest request)
     {
         request.RejectPrecondition("The recovery key");
+        request.Announce(
+            ChangeReview.Harmless(
+                "The recovery key is shown, and counts as saved. It decrypts all backups: keep it outside the cluster, and apart from them."
+            )
+        );
         var key = request.IsDryRun ? "" : await backups.ExportKeyAsync(request.Actor, request.Aborted);
         return new RecoveryKeyItem(key);
     }
@@ -178,13 +205,29 @@ internal sealed class BackupRoutes(
     {
         request.RejectPrecondition("A backup");
         var (name, noPin) = request.ReadBody();
-        return await backups.RequestAsync(name, isDrill, pins: !noPin, request.Context, request.Aborted);
+        var item = await backups.RequestAsync(name, isDrill, pins: !noPin, request.Context, request.Aborted);
+        if (request.WantsReview)
+            request.Announce(
+                isDrill
+                    ? ChangeReview.Harmless(
+                        $"The newest backup of {name} is restored as a test, apart from the data in use."
+                    )
+                    : BackupReviews.ForRun(store.Current, item.Requested!, pins: !noPin)
+            );
+        foreach (var plan in item.Requested!.Select(BackupPlanId.Parse))
+            request.ReportProgressAt(BackupProgress.CreateRequest(store.Current, isDrill ? plan.ToDrill() : plan));
+        return item;
     }
 
     private async Task<BackupItem> UpdateSettingsAsync(MutatingApiRequest<BackupSettingsRequest> request)
     {
         request.RejectPrecondition("The backup configuration");
         var settings = request.ReadBody();
-        return await updateSettings.RunAsync(settings, request.Context, request.Aborted);
+        if (request.WantsReview)
+            await updateSettings.CheckReadableAsync(settings, request.Aborted);
+
+        var (item, review) = await updateSettings.RunAsync(settings, request.Context, request.Aborted);
+        request.Announce(review);
+        return item;
     }
 }

@@ -29,6 +29,8 @@ internal static class BackupsFeature
             .AddBackupPlan<DrillHandler>()
             .AddBackupPlan<RepositoryMaintenanceHandler>()
             .AddSingleton<INodeOperationHandler, RestoreHandler>()
+            .AddSingleton<INodeOperationHandler, DumpLoadHandler>()
+            .AddSingleton<IApiRoutes, DumpLoadRoutes>()
             .AddSingleton<INodeOperationHandler, StackSnapshotHandler>()
             .AddSingleton<LeaderLoop, BackupLoop>()
             .AddSingleton<LeaderLoop, DrillCleanupLoop>()

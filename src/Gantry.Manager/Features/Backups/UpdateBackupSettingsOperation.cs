@@ -18,18 +18,34 @@ internal sealed class UpdateBackupSettingsOperation(StateStore store, DataKeyCip
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(30);
 
     /// <remarks>A dry run validates the request, but does not contact the S3 server.</remarks>
-    public async Task<BackupItem> RunAsync(BackupSettingsRequest request, RequestContext call, CancellationToken ct)
+    public async Task<(BackupItem Item, ChangeReview Review)> RunAsync(
+        BackupSettingsRequest request,
+        RequestContext call,
+        CancellationToken ct
+    )
     {
         if (
             (
                 ValidateSchedule(request)
                 ?? ValidateS3(request)
-                ?? (call.IsDryRun ? null : await ProbeAsync(request, ct))
+                ?? (call.IsDryRun ? null : await ProbeAsync(request, writes: true, ct))
             ) is
             { } problem
         )
             throw ApiProblemFactory.CreateRefused(problem);
-        return await store.UpdateAsync(tx => Apply(tx, request, call.Actor), call.IsDryRun, ct);
+        return await store.UpdateAsync(
+            tx => (Apply(tx, request, call.Actor), BackupReviews.ForSettings(tx.Base, tx.State)),
+            call.IsDryRun,
+            ct
+        );
+    }
+
+    /// <summary>Tests the address and the access key of the storage, without writing to it.</summary>
+    /// <exception cref="ApiProblemException">It cannot be listed.</exception>
+    public async Task CheckReadableAsync(BackupSettingsRequest request, CancellationToken ct)
+    {
+        if ((ValidateS3(request) ?? await ProbeAsync(request, writes: false, ct)) is { } problem)
+            throw ApiProblemFactory.CreateRefused(problem);
     }
 
     private static string? ValidateS3(BackupSettingsRequest request) =>
@@ -59,7 +75,7 @@ internal sealed class UpdateBackupSettingsOperation(StateStore store, DataKeyCip
             : null;
 
     /// <returns>Why backups would fail in the requested storage; null if they would not.</returns>
-    private async Task<string?> ProbeAsync(BackupSettingsRequest request, CancellationToken ct)
+    private async Task<string?> ProbeAsync(BackupSettingsRequest request, bool writes, CancellationToken ct)
     {
         if (request is not { S3: { } location, Credentials: { } credentials })
             return null;
@@ -69,9 +85,11 @@ internal sealed class UpdateBackupSettingsOperation(StateStore store, DataKeyCip
         var (folder, token) = ($"{store.Current.Settings.ClusterId}", linkedCts.Token);
         try
         {
-            await s3.WriteAsync($"{folder}/probe", stream => stream.WriteAsync(new byte[1], token).AsTask(), token);
+            if (writes)
+                await s3.WriteAsync($"{folder}/probe", stream => stream.WriteAsync(new byte[1], token).AsTask(), token);
             await s3.ListAsync(folder, token);
-            await s3.DeleteAsync($"{folder}/probe", token);
+            if (writes)
+                await s3.DeleteAsync($"{folder}/probe", token);
             return null;
         }
         catch (BackupException ex)
@@ -83,6 +101,15 @@ internal sealed class UpdateBackupSettingsOperation(StateStore store, DataKeyCip
             return $"The manager got no response from {location.Endpoint} within {ProbeTimeout.TotalSeconds:0} s. Check the endpoint URL.";
         }
     }
+
+    private static List<string>? Compare(BackupSettings old, BackupSettings next) =>
+        EventDifference.FromSettings(
+            ("schedule", old.Schedule ?? "hourly", next.Schedule ?? "hourly"),
+            ("keep", $"{old.Keep}", $"{next.Keep}"),
+            ("volumes", old.GetVolumeSchedule() ?? "off", next.GetVolumeSchedule() ?? "off"),
+            ("S3", old.S3?.Url, next.S3?.Url),
+            ("bytes a second", $"{old.UploadBytesPerSecond}", $"{next.UploadBytesPerSecond}")
+        );
 
     private BackupItem Apply(Transaction tx, BackupSettingsRequest request, Actor actor)
     {
@@ -114,7 +141,10 @@ internal sealed class UpdateBackupSettingsOperation(StateStore store, DataKeyCip
                 time.GetUtcNow(),
                 BackupEventType.Configured,
                 $"{actor} configured backups: schedule {plan.Schedule}, keep {settings.Keep}, volumes {settings.GetVolumeSchedule() ?? "off"}, S3 {settings.S3?.Url ?? "off"}."
-            )
+            ) with
+            {
+                Difference = Compare(tx.Base.GetBackupSettings(), settings),
+            }
         );
         return BackupItemMapper.ToItem(tx.State, plan, time.GetUtcNow());
     }

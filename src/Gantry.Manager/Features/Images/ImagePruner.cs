@@ -15,6 +15,25 @@ internal sealed class ImagePruner(
     RemoveManifestOperation registry
 )
 {
+    public static ChangeReview Review(ImagePruneResponse pruned)
+    {
+        var missing =
+            pruned.Missing.Count == 0
+                ? null
+                : $"No response from {string.Join(", ", pruned.Missing)}: images on these nodes are not included.";
+        return pruned.Items.Count == 0
+            ? ChangeReview.Harmless(
+                "Nothing to remove: every image is in use, kept for a rollback, tagged in the registry, or was not put there by Gantry.",
+                missing
+            )
+            : ChangeReview.Disruptive([
+                .. pruned.Items.Select(image =>
+                    $"{image.Name} ({ByteSizeFormatter.Format(image.Bytes)}) is removed from {image.Node}."
+                ),
+                missing,
+            ]);
+    }
+
     /// <summary>Prunes, and records an event for each node that removed an image.</summary>
     public async Task<ImagePruneResponse> PruneAsync(RequestContext call, CancellationToken ct)
     {

@@ -38,7 +38,9 @@ internal sealed class ImageRoutes(
             async request =>
             {
                 request.RejectPrecondition("An image");
-                return await pruner.PruneAsync(request.Context, request.Aborted);
+                var pruned = await pruner.PruneAsync(request.Context, request.Aborted);
+                request.Announce(ImagePruner.Review(pruned));
+                return pruned;
             }
         );
 

@@ -53,11 +53,19 @@ internal sealed class RegistryImageRoutes(
     {
         request.RejectPrecondition("An image");
         var (repository, reference) = ParseName(request.ReadBody().Image, request.Caller, isChange: true);
-        return
-            await removal.RemoveAsync(repository, reference, cascades: true, request.Context, request.Aborted)
-                is { } result
-            ? result
-            : throw CreateNotFoundError(repository, reference);
+        var result = await removal.RemoveAsync(repository, reference, cascades: true, request.Context, request.Aborted)
+            ?? throw CreateNotFoundError(repository, reference);
+        request.Announce(
+            result.IsDeleted
+                ? ChangeReview.Destructive(
+                    repository,
+                    $"Image {result.Image} is deleted from the cluster's registry. No stack runs it, or can roll back to it."
+                )
+                : ChangeReview.Disruptive(
+                    $"The tag {result.Image} is removed. The image stays, because another tag or a stack needs it."
+                )
+        );
+        return result;
     }
 
     private async Task ExportAsync(HttpContext http, CancellationToken ct)

@@ -54,17 +54,21 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
             ct
         );
 
+    /// <param name="number">Selects one run; null selects all.</param>
+    public static List<JobRun> ListUnfinished(Snapshot state, ServiceId id, int? number) =>
+        [.. state.GetRuns(id).Where(run => !run.HasFinished && (number is null || run.Number == number))];
+
     internal static JobRun Run(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition)
     {
         var service = ResolveJob(context, id, condition);
         if (service.IsStopped)
-            throw ApiProblemFactory.CreateRefused(
-                $"Service '{service.FullName}' is stopped. Start it with 'gantry stack start {service.Stack}'."
-            );
+            throw ApiProblemFactory
+                .CreateRefused($"Service '{service.FullName}' is stopped.")
+                .WithNextStep(DataNextSteps.StartStack(service.Stack, isPreparation: true));
         if (service.WantedReplicas == 0)
-            throw ApiProblemFactory.CreateRefused(
-                $"Service '{service.FullName}' has 0 completions: there is nothing to run. Scale it with 'gantry service scale {service.FullName}=1'."
-            );
+            throw ApiProblemFactory
+                .CreateRefused($"Service '{service.FullName}' has 0 completions: there is nothing to run.")
+                .WithNextStep(DataNextSteps.ScaleJob(service.FullName));
 
         var run = JobRunQueries.CreateNextRun(context.Tx.State, service, JobTrigger.Manual, context.Now) with
         {
@@ -83,16 +87,13 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
     internal static Service Cancel(ChangeContext context, ServiceId id, int? number, ServiceEtagPrecondition condition)
     {
         var service = ResolveJob(context, id, condition);
-        var runs = context
-            .Tx.State.GetRuns(id)
-            .Where(r => !r.HasFinished && (number is null || r.Number == number))
-            .ToList();
+        var runs = ListUnfinished(context.Tx.State, id, number);
         if (runs.Count == 0)
         {
             throw ApiProblemFactory.CreateRefused(
                 number is null
                     ? $"No run of '{service.FullName}' is in progress."
-                    : $"Run {number} of '{service.FullName}' is not in progress. List its runs with 'gantry job history {service.FullName}'."
+                    : $"Run {number} of '{service.FullName}' is not in progress."
             );
         }
 

@@ -19,7 +19,8 @@ namespace Gantry.Manager.Features.Jobs;
 /// </summary>
 internal sealed class OneOffCommandOperation(ControlOperationExecutor executor)
 {
-    public async ValueTask<JobRun> RunAsync(
+    /// <returns>With dangers, nothing was started.</returns>
+    public async ValueTask<(JobRun Run, IReadOnlyList<Danger> Dangers)> RunAsync(
         ServiceId id,
         OneOffCommandRequest request,
         ServiceEtagPrecondition condition,
@@ -29,9 +30,7 @@ internal sealed class OneOffCommandOperation(ControlOperationExecutor executor)
     {
         var report = await executor.RunAsync(context => Apply(context, id, request, condition, call.Caller), call, ct);
         ChangeResponseMapper.ThrowIfRefused(report);
-        return report.Outcome.Dangers is [_, ..] dangers
-            ? throw ApiProblemFactory.CreateDangerous(dangers)
-            : ((StackChangeOutcome.CommandStarted)report.Outcome).Run;
+        return (((StackChangeOutcome.CommandStarted)report.Outcome).Run, report.Outcome.Dangers);
     }
 
     /// <summary>Whether the service is a command that would wait for ever if its client were gone.</summary>
@@ -48,7 +47,11 @@ internal sealed class OneOffCommandOperation(ControlOperationExecutor executor)
         IEnumerable<SuspectedDanger> suspects
     )
     {
-        if ((FindProblem(context.Tx.State, service, request) ?? Validate(request)) is { } problem)
+        if (context.Tx.State.FindStack(service.Stack) is { IsStopped: true })
+            throw ApiProblemFactory
+                .CreateRefused($"Service '{service.FullName}' is stopped.")
+                .WithNextStep(DataNextSteps.StartStack(service.Stack, isPreparation: true));
+        if ((FindProblem(service, request) ?? Validate(request)) is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
 
         var run = Start(
@@ -156,10 +159,8 @@ internal sealed class OneOffCommandOperation(ControlOperationExecutor executor)
             : null;
     }
 
-    private static string? FindProblem(Snapshot state, Service service, OneOffCommandRequest request)
+    private static string? FindProblem(Service service, OneOffCommandRequest request)
     {
-        if (state.FindStack(service.Stack) is { IsStopped: true })
-            return $"Service '{service.FullName}' is stopped. Start it with 'gantry stack start {service.Stack}'.";
         var slots = service.Spec.Mode.IsGlobal ? 0 : Math.Max(service.FileSpec.Replicas, service.Spec.Replicas);
         if (request.Slot < 1 || request.Slot > slots)
             return $"Service '{service.FullName}' has no replica {request.Slot}. List its tasks with 'gantry service ps {service.FullName}'.";

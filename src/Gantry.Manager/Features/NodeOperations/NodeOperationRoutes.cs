@@ -42,13 +42,15 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
             routes,
             OperationApi.Retry,
             "Queues a failed or cancelled operation again, with the others of its request that did not succeed.",
-            NodeOperationTransitions.Retry
+            NodeOperationTransitions.Retry,
+            AnnounceRetry
         );
         MapChange(
             routes,
             OperationApi.Cancel,
             "Stops an operation. What it has done so far stays.",
-            NodeOperationTransitions.Cancel
+            NodeOperationTransitions.Cancel,
+            AnnounceCancel
         );
         routes.MapMutation(
             NodeApi.Reboot,
@@ -59,16 +61,44 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
             {
                 NeedsCurrentState = true,
             },
-            request =>
-                ChangeAsync(request, change =>
-                    RebootHandler.Enqueue(
-                        change,
-                        change.Tx.State.ResolveNode(request.Http.GetRouteText("node")),
-                        request.ReadBody().Force
-                    )
-                )
+            RebootAsync
         );
     }
+
+    private async Task<NodeOperationItem> RebootAsync(MutatingApiRequest<RebootRequest> request)
+    {
+        var (state, name, force) = (store.Current, request.Http.GetRouteText("node"), request.ReadBody().Force);
+        var item = await ChangeAsync(request, change =>
+            RebootHandler.Enqueue(change, change.Tx.State.ResolveNode(name), force)
+        );
+        if (request.WantsReview)
+            request.Announce(RebootHandler.Review(state, state.ResolveNode(name), time.GetUtcNow()));
+        request.ReportProgressOf(item.Id);
+        return item;
+    }
+
+    private static void AnnounceRetry(MutatingApiRequest request, NodeOperation operation, string subject)
+    {
+        var onlyReads =
+            operation.Type
+            is NodeOperationType.BackUpCluster
+                or NodeOperationType.BackUpVolumes
+                or NodeOperationType.DrillBackup
+                or NodeOperationType.MaintainRepository
+                or NodeOperationType.SyncStandby;
+        request.Announce(
+            new ChangeReview(onlyReads ? ChangeRisk.None : ChangeRisk.Disruption, [$"{subject} starts again."])
+        );
+        request.ReportProgressOf(operation.Id);
+    }
+
+    private static void AnnounceCancel(MutatingApiRequest request, NodeOperation operation, string subject) =>
+        request.Announce(
+            ChangeReview.Disruptive(
+                $"{subject} is cancelled.",
+                operation.StartedAt is null ? null : "What it has done so far stays."
+            )
+        );
 
     private ChangeProgress ReadProgress(Snapshot state, HttpContext http) =>
         OperationProgress.Read(state, Get(state, http), http.Caller, time.GetUtcNow());
@@ -121,15 +151,20 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
         ApiRouteTable routes,
         ApiRoute<NodeOperationItem> route,
         string summary,
-        Action<ChangeContext, NodeOperation> apply
-    ) =>
-        routes.MapMutation(route, new RouteMetadata(AccessLevel.Admin, summary), request =>
-            ChangeAsync(request, change =>
+        Action<ChangeContext, NodeOperation> apply,
+        Action<MutatingApiRequest, NodeOperation, string> announce
+    ) => routes.MapMutation(route, new RouteMetadata(AccessLevel.Admin, summary), async request =>
+        {
+            var state = store.Current;
+            var item = await ChangeAsync(request, change =>
             {
                 apply(change, Get(change.Tx.State, request.Http));
                 return Get(change.Tx.State, request.Http);
-            })
-        );
+            });
+            var operation = Get(state, request.Http);
+            announce(request, operation, OperationProgress.Describe(state, operation));
+            return item;
+        });
 
     private async Task<NodeOperationItem> ChangeAsync(
         MutatingApiRequest request,

@@ -96,7 +96,7 @@ internal static class NodeOperationTransitions
             );
         if (!operation.CanRetry)
             throw ApiProblemFactory.CreateRefused(
-                $"Operation {operation.Id} needs new checks and a new plan. Run its command again instead."
+                $"Operation {operation.Id} needs new checks and a new plan. Request the change again instead."
             );
 
         foreach (var stopped in batch.Where(other => other.HasStopped && other.CanRetry))

@@ -34,7 +34,10 @@ internal static class OperationProgress
             )
             {
                 Problems = [.. stopped.Select(operation => operation.Problem).OfType<string>().Distinct()],
-                NextStep = first.CanRetry && caller.Access >= AccessLevel.Admin ? CreateRetry(first) : null,
+                NextStep =
+                    first.CanRetry && caller.Access >= AccessLevel.Admin
+                        ? DataNextSteps.RetryOperation(first.Id)
+                        : null,
                 Page = page,
             };
 
@@ -47,7 +50,7 @@ internal static class OperationProgress
             now,
             done
         );
-        return progress with { Page = progress.Page ?? page };
+        return progress with { Page = progress.Page ?? page, NextStep = SuggestStart(state, volumes) };
     }
 
     /// <summary>Returns the subject of a sentence, such as <c>The reboot of node two</c>.</summary>
@@ -58,6 +61,7 @@ internal static class OperationProgress
         return operation.Type switch
         {
             NodeOperationType.Reboot => $"The reboot of node {name}",
+            NodeOperationType.LoadDump => $"The load of the dump into {name}",
             NodeOperationType.MoveVolume => $"The move of {name}",
             NodeOperationType.FailOverVolume => $"The failover of {name}",
             NodeOperationType.RestoreVolumes => $"The restore of {Quantity.FormatNames(operation.Restore!.Volumes)}",
@@ -65,23 +69,32 @@ internal static class OperationProgress
         };
     }
 
+    /// <summary>Returns the end of a sentence, such as <c>: 1 MiB of 3 MiB</c>; empty if nothing is being copied.</summary>
+    public static string FormatCopied(TransferProgress? progress) =>
+        progress is null
+            ? ""
+            : $": {ByteSizeFormatter.Format(progress.Bytes)} of {ByteSizeFormatter.Format(progress.TotalBytes)}";
+
     private static ChangeProgress DescribeActive(Snapshot state, NodeOperation operation)
     {
-        var copied = operation.Progress is { } progress
-            ? $": {ByteSizeFormatter.Format(progress.Bytes)} of {ByteSizeFormatter.Format(progress.TotalBytes)}"
-            : "";
         var verb = operation.State == NodeOperationState.Running ? "is running" : "is queued";
-        return new ChangeProgress(ChangeProgressState.Running, $"{Describe(state, operation)} {verb}{copied}.")
+        return new ChangeProgress(
+            ChangeProgressState.Running,
+            $"{Describe(state, operation)} {verb}{FormatCopied(operation.Progress)}."
+        )
         {
             Problems = state.ToItem(operation).Message is { } message ? [message] : [],
         };
     }
 
-    private static NextStep CreateRetry(NodeOperation operation) =>
-        new("Try again with", $"gantry operation retry {operation.Id}")
-        {
-            Action = OperationApi.Retry.Bind($"{operation.Id}").ToAction("Try again"),
-        };
+    private static NextStep? SuggestStart(Snapshot state, List<string> volumes) =>
+        volumes
+            .Select(name => state.FindVolume(name)?.Stack)
+            .OfType<string>()
+            .FirstOrDefault(stack => state.FindStack(stack) is { IsStopped: true })
+            is { } stopped
+            ? DataNextSteps.StartStack(stopped, isPreparation: false)
+            : null;
 
     private static IEnumerable<string> ListVolumes(Snapshot state, NodeOperation operation) =>
         operation.Restore?.Volumes
@@ -95,7 +108,8 @@ internal static class OperationProgress
                 ? $"nodes/{operation.Subject.Split('/')[^1]}"
                 : "provisioning";
 
-        var stack = ListVolumes(state, operation).Select(name => state.FindVolume(name)?.Stack).FirstOrDefault();
+        var stack = ListVolumes(state, operation).Select(name => state.FindVolume(name)?.Stack).FirstOrDefault()
+            ?? operation.RepositoryStack;
         return stack is null ? "volumes" : $"stacks/{stack}?tab=data";
     }
 }

@@ -2,6 +2,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
@@ -49,25 +50,24 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
                 $"Node {node.Name} cannot be drained: several replicas of {staying.Stack}_{staying.Service} cannot be replaced, and a drain does not stop them all. Scale the service down first, or reboot on the machine itself."
             );
 
-        List<string> volumes =
-        [
-            .. DrainPlanBuilder.FindVolumes(state, node, change.Now).Select(volume => volume.Name),
-            .. HostFolderRules.FindPinned(state, node.Id).Select(pinned => pinned.Folder.ExpandPath()).Distinct(),
-            .. state.Volumes.Where(volume => volume.Spec.SharedOn == node.Name).Select(volume => volume.Name),
-        ];
+        var volumes = ListData(state, node, change.Now);
         if (volumes.Count > 0 && !force)
-            throw ApiProblemFactory.CreateRefused(
-                $"Node {node.Name} has the data of {string.Join(", ", volumes)}, so the services that use it would be down during the reboot. Accept that with --force."
-            );
+            throw ApiProblemFactory
+                .CreateRefused(
+                    $"Node {node.Name} has the data of {string.Join(", ", volumes)}, so the services that use it would be down during the reboot."
+                )
+                .WithNextStep(DataNextSteps.ForceReboot(node.Name));
 
         if (
             !force
             && DrainOutcome.Simulate(state, node, isForced: false, change.Now).DescribeWaitingReplacement()
                 is { } waiting
         )
-            throw ApiProblemFactory.CreateRefused(
-                $"A reboot of {node.Name} would stop a task that cannot be replaced now. {waiting} Repair that service first, or accept that with --force."
-            );
+            throw ApiProblemFactory
+                .CreateRefused(
+                    $"A reboot of {node.Name} would stop a task that cannot be replaced now. {waiting} Repair that service first."
+                )
+                .WithNextStep(DataNextSteps.ForceReboot(node.Name));
 
         change.RecordEvent(
             NodeOperationEventType.RebootRequested,
@@ -83,6 +83,26 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
             }
         );
         return reboot;
+    }
+
+    /// <summary>Describes a reboot that <see cref="Enqueue"/> accepts.</summary>
+    public static ChangeReview Review(Snapshot state, Node node, DateTimeOffset now)
+    {
+        var drain = DrainOutcome.Simulate(state, node, isForced: true, now);
+        var down = drain.Unreplaced.Select(unreplaced => $"{unreplaced.Task.Stack}_{unreplaced.Task.Service}").ToList();
+        var (tasks, volumes) = (state.CountReservingTasks(node.Id), ListData(state, node, now));
+        return ChangeReview.Disruptive(
+            down is []
+                ? null
+                : $"The tasks of {Quantity.FormatNames(down)} on {node.Name} cannot run elsewhere, and are down until it is back.",
+            volumes is [] ? null : $"The data of {Quantity.FormatNames(volumes)} cannot be used meanwhile.",
+            tasks == 0
+                ? $"Node {node.Name} reboots. It has no tasks."
+                : $"Node {node.Name} is drained of {Quantity.Format(tasks, "task")}, and reboots.",
+            node.IsManager && state.Nodes.Count(other => other.IsManager) < 3
+                ? "Nobody can manage the cluster meanwhile."
+                : null
+        );
     }
 
     public bool CanRun(NodeOperationType type) => type == NodeOperationType.Reboot;
@@ -113,6 +133,13 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
 
         await attempt.UpdateAsync(change => RestoreAvailability(change, attempt.Operation.Id), ct);
     }
+
+    private static List<string> ListData(Snapshot state, Node node, DateTimeOffset now) =>
+        [
+            .. DrainPlanBuilder.FindVolumes(state, node, now).Select(volume => volume.Name),
+            .. HostFolderRules.FindPinned(state, node.Id).Select(pinned => pinned.Folder.ExpandPath()).Distinct(),
+            .. state.Volumes.Where(volume => volume.Spec.SharedOn == node.Name).Select(volume => volume.Name),
+        ];
 
     private static void RestoreAvailability(ChangeContext change, int operation)
     {

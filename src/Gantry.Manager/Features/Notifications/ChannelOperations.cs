@@ -77,9 +77,9 @@ internal sealed class ChannelOperations(StateStore store, DataKeyCipher cipher, 
             tx =>
             {
                 if (tx.State.Settings.IsPausedCopy)
-                    throw ApiProblemFactory.CreateRefused(
-                        "This cluster is a copy, and sends no notifications until you run 'gantry cluster resume-copy'."
-                    );
+                    throw ApiProblemFactory
+                        .CreateRefused("This cluster is a copy, and sends no notifications.")
+                        .WithNextStep(DataNextSteps.ResumeCopy());
                 var alert = new Alert(
                     "test",
                     name,
@@ -175,7 +175,7 @@ internal sealed class ChannelOperations(StateStore store, DataKeyCipher cipher, 
                 ? null
                 : "Only a channel of type mail has 'from' and 'to'.";
         if (request is not { From: { } from, To: [_, ..] to })
-            return "A channel of type mail needs a sender (--from) and at least one recipient (--to).";
+            return "A channel of type mail needs a sender ('from') and at least one recipient ('to').";
         return to.Prepend(from)
             .Where(address => !MailAddress.TryCreate(address, out _))
             .Select(address => $"'{address}' is not a mail address.")

@@ -1,5 +1,6 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -119,9 +120,9 @@ internal sealed class ResourceRoutes(StateStore store, SharedVolumeHandler volum
                 && change.Tx.State.FindByName<BackupSettings>(BackupSettings.Name)?.S3?.Endpoint.TrimEnd('/')
                     == s3.GetEndpoint()
             )
-                throw ApiProblemFactory.CreateRefused(
-                    $"Scheduled backups go to {resource}. Change that first with 'gantry backup configure'."
-                );
+                throw ApiProblemFactory
+                    .CreateRefused($"Scheduled backups go to {resource}.")
+                    .WithNextStep(DataNextSteps.ChangeBackupStorage());
             return ResourceChanges.Remove(change, resource, request.Http.GetQueryFlag("deleteData"));
         });
     }
@@ -129,14 +130,47 @@ internal sealed class ResourceRoutes(StateStore store, SharedVolumeHandler volum
     private async Task<ResourceItem> ChangeAsync(
         MutatingApiRequest request,
         Func<ChangeContext, ProvisionedResource> apply
-    ) =>
-        await store.UpdateAsync(
+    )
+    {
+        var (item, review) = await store.UpdateAsync(
             tx =>
             {
                 var resource = apply(new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids));
-                return tx.State.ToItem(resource);
+                return (
+                    tx.State.ToItem(resource),
+                    Review(tx.Base.FindResource(resource.Kind, resource.Name), resource)
+                );
             },
             request.IsDryRun,
             request.Aborted
         );
+        request.Announce(review);
+        if (item.Batch is { } batch)
+            request.ReportProgressOf(batch);
+        return item;
+    }
+
+    private static ChangeReview Review(ProvisionedResource? before, ProvisionedResource after)
+    {
+        var nodes = Quantity.FormatNames(after.Spec.Nodes);
+        if (after is { IsRemoved: true, DeletesData: true })
+            return ChangeReview.Destructive(
+                after.Name,
+                $"The {after} is removed from {nodes}, and its data is deleted."
+            );
+        if (after.IsRemoved)
+            return ChangeReview.Disruptive(
+                $"The {after} is removed from {nodes}. Its {(after.Kind == ResourceKind.Swarm ? "volumes are" : "data is")} kept."
+            );
+        if (before is null)
+            return ChangeReview.Disruptive($"The {after} is set up on {nodes}.");
+        if (before.Version == after.Version)
+            return ChangeReview.Harmless($"The {after} stays as it is, on {nodes}.");
+
+        var leaving = before.Spec.Nodes.Except(after.Spec.Nodes).ToList();
+        return ChangeReview.Disruptive(
+            $"The {after} is set up again on {nodes}.",
+            leaving is [] ? null : $"It is removed from {Quantity.FormatNames(leaving)}."
+        );
+    }
 }

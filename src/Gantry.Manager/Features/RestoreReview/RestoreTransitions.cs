@@ -1,3 +1,4 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.State;
@@ -57,9 +58,11 @@ internal static class RestoreTransitions
         if (restore.IsConfirmed)
             return restore;
         if (restore.SilentNodes.Count > 0 && !isForced)
-            throw ApiProblemFactory.CreateRefused(
-                $"These nodes have not reported, and may have newer containers or data: {string.Join(", ", restore.SilentNodes)}. If the manager's address has changed, restart their workers with --join and the new address. A node that joined after the backup also needs a new token. If they are gone, confirm with --force."
-            );
+            throw ApiProblemFactory
+                .CreateRefused(
+                    $"These nodes have not reported, and may have newer containers or data: {string.Join(", ", restore.SilentNodes)}. If the manager's address has changed, restart their workers with --join and the new address. A node that joined after the backup also needs a new token."
+                )
+                .WithNextStep(DataNextSteps.ForceRestoreConfirmation());
 
         MarkSilentNodesDown(tx, actor, now);
         Confirm(tx, actor.CreateEvent(now, RestoreEventType.Confirmed, $"{actor} confirmed the restore."));

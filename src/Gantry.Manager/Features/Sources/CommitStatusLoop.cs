@@ -2,6 +2,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Sources;
 using Gantry.Model.Threading;
@@ -17,6 +18,7 @@ internal sealed class CommitStatusLoop(
     StateStore store,
     DataKeyCipher cipher,
     CommitReader reader,
+    ServerRuntimeStatus server,
     TimeProvider time,
     ILogger<CommitStatusLoop> log
 ) : SnapshotLoop(store, time, log)
@@ -81,8 +83,7 @@ internal sealed class CommitStatusLoop(
             await UpdateAsync(source, (_, reporting) => AddPending(reporting, status.Commit), ct);
 
         var isCurrent = status.Preview is null && status.Commit == source.Commit!.Id;
-        var link =
-            status.Outcome == CommitOutcome.Deployed ? CommitStatusRules.FindUrl(Store.Current, source.Stack) : null;
+        var link = CommitStatusRules.FindLink(Store.Current, source, status, server.PageAddress());
         try
         {
             var client = new CommitStatusClient(reader.OpenCredentials(source).StatusToken!, Time);

@@ -1,6 +1,7 @@
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
+using Gantry.Model.Jobs;
 using Gantry.Model.Sources;
 
 namespace Gantry.Manager.Features.Sources;
@@ -27,6 +28,17 @@ internal static class CommitStatusRules
     public static bool IsObsolete(Snapshot state, CommitStatus status) =>
         status.Preview is { } preview && state.FindByName<GitSource>(preview)?.Commit?.Id == status.Commit;
 
+    /// <summary>Returns what a status links to: the site, or the page of the web UI that shows the failure; null for nothing.</summary>
+    /// <param name="webUi">The URL of the web UI, with a slash at its end.</param>
+    public static string? FindLink(Snapshot state, GitSource source, CommitStatus status, string webUi) =>
+        status.Outcome switch
+        {
+            CommitOutcome.Deployed => FindUrl(state, source.Stack),
+            CommitOutcome.Refused or CommitOutcome.Failed when status.Preview is null && webUi != "" => webUi
+                + GetFailurePage(state, source, status),
+            _ => null,
+        };
+
     /// <summary>Returns a preview's own URL, or the first one of a stack that has a host name; null if there is none.</summary>
     public static string? FindUrl(Snapshot state, string stack) =>
         state
@@ -40,6 +52,25 @@ internal static class CommitStatusRules
                 state.FindStack(stack)?.Preview is { } preview && (url.Hostname != preview.GetHost() || url.Path != "")
             )
             ?.Format(server: "");
+
+    // The page of a stack shows only its newest commit. That of a job stays for as long as the build's log does.
+    private static string GetFailurePage(Snapshot state, GitSource source, CommitStatus status)
+    {
+        if (
+            status.Outcome == CommitOutcome.Failed
+            && state.GetDeployments(source.Stack).LastOrDefault(deployment => deployment.Commit == status.Commit)
+                is { } release
+        )
+            return $"deployments/{release.Id}";
+
+        var job =
+            source.Build is { Job: { } name } build && build.Commit == status.Commit
+                ? state.FindService(source.Stack, name)
+                : null;
+        return job is not null && state.GetRuns(job.Id).LastOrDefault() is { State: not JobRunState.Succeeded } run
+            ? $"jobs?job={job.FullName}&run={run.Number}"
+            : $"stacks/{source.Stack}";
+    }
 
     private static CommitStatus ToStatus(GitSource source, CommitOutcome outcome) =>
         new(source.Commit!.Id, outcome)

@@ -18,7 +18,7 @@ internal static partial class NetworkChanges
     {
         var (state, spec) = (change.Tx.State, ToSpec(request));
         if (state.FindNetwork(spec.Name) is not null)
-            throw ApiProblemFactory.CreateConflict($"Network '{spec.Name}' already exists. See 'gantry network ls'.");
+            throw ApiProblemFactory.CreateConflict($"Network '{spec.Name}'  already exists.");
         if (StackAdmissionChecks.ValidateNetwork(state, spec).FirstOrDefault() is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
         var network = new Network(Stack: null, spec, new Dictionary<NodeId, string>());
@@ -41,7 +41,7 @@ internal static partial class NetworkChanges
             );
         if (state.GetUsedNetworks().Contains(name))
             throw ApiProblemFactory.CreateConflict(
-                $"Network '{name}' still has containers. Remove or update their services, and retry. See 'gantry ps --all'."
+                $"Network '{name}' still has containers. Remove or update their services, and retry."
             );
         change.Tx.Remove(network);
         change.RecordEvent(StandaloneEventType.NetworkRemoved, $"{change.Actor} removed network {name}.");

@@ -17,7 +17,12 @@ internal sealed class StandaloneNetworkRoutes(StateStore store, TimeProvider tim
         routes.MapMutation(
             NetworkApi.Create,
             new RouteMetadata(AccessLevel.Operate, "Creates a network over all nodes that belongs to no stack."),
-            request => ChangeAsync(request, change => NetworkChanges.Create(change, request.ReadBody()))
+            request =>
+                ChangeAsync(
+                    request,
+                    change => NetworkChanges.Create(change, request.ReadBody()),
+                    name => ChangeReview.Harmless($"Network {name} is created. It belongs to no stack.")
+                )
         );
         routes.MapMutation(
             NetworkApi.Remove,
@@ -26,11 +31,22 @@ internal sealed class StandaloneNetworkRoutes(StateStore store, TimeProvider tim
                 "Removes a network that belongs to no stack, and that no service uses."
             ),
             request =>
-                ChangeAsync(request, change => NetworkChanges.Remove(change, request.Http.GetRouteText("network")))
+                ChangeAsync(
+                    request,
+                    change => NetworkChanges.Remove(change, request.Http.GetRouteText("network")),
+                    name =>
+                        ChangeReview.Disruptive(
+                            $"Network {name} is removed. No service uses it now, but a stack that names it cannot be deployed until it is created again."
+                        )
+                )
         );
     }
 
-    private async Task<NetworkItem> ChangeAsync(MutatingApiRequest request, Func<ChangeContext, Network> apply)
+    private async Task<NetworkItem> ChangeAsync(
+        MutatingApiRequest request,
+        Func<ChangeContext, Network> apply,
+        Func<string, ChangeReview> review
+    )
     {
         request.RejectPrecondition("A network");
         var network = await store.UpdateAsync(
@@ -38,6 +54,7 @@ internal sealed class StandaloneNetworkRoutes(StateStore store, TimeProvider tim
             request.IsDryRun,
             request.Aborted
         );
+        request.Announce(review(network.Spec.Name));
         return NetworkItemMapper.ToItem(store.Current, network);
     }
 }

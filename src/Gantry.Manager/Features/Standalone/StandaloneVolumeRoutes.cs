@@ -27,6 +27,11 @@ internal sealed partial class StandaloneVolumeRoutes(StateStore store, TimeProvi
             {
                 request.RejectPrecondition("A new volume");
                 var spec = ToSpec(request.ReadBody());
+                request.Announce(
+                    ChangeReview.Harmless(
+                        $"Volume {spec.Name} is created. It belongs to no stack, and is empty until a service mounts it."
+                    )
+                );
                 return await store.UpdateAsync(
                     tx => Create(new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids), spec),
                     request.IsDryRun,

@@ -1,8 +1,10 @@
+using System.Globalization;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Backups.Repositories;
 using Gantry.Manager.Features.Backups.Restores;
+using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Volumes;
@@ -37,8 +39,33 @@ internal sealed class FailoverRoutes(
             {
                 NeedsCurrentState = true,
             },
-            FailOverAsync
+            async request =>
+            {
+                var plan = await FailOverAsync(request);
+                var review = ChangeReview.Destructive(request.Http.GetRouteText("volume"), plan.Effects);
+                request.Announce(review with { Tag = $"{plan.Volumes[0].DataFrom:O}" });
+                request.ReportProgressOf(plan.Batch);
+                return plan;
+            }
         );
+
+    /// <returns>The time of the data in the review that the request confirms; null if it confirms none.</returns>
+    private static DateTimeOffset? ParseTag(MutatingApiRequest request)
+    {
+        if (
+            DateTimeOffset.TryParseExact(
+                request.IfMatch,
+                "O",
+                CultureInfo.InvariantCulture,
+                DateTimeStyles.None,
+                out var dataFrom
+            )
+        )
+            return dataFrom;
+
+        request.RejectPrecondition("A volume");
+        return null;
+    }
 
     /// <returns>The volume with all that a task mounts together with it, and their lost home.</returns>
     private static (VolumeMovePlan Group, NodeId Home) FindLost(Snapshot state, string name, DateTimeOffset now)
@@ -46,7 +73,7 @@ internal sealed class FailoverRoutes(
         ApiProblemFactory.ThrowIfRestoring(state);
         var volume = state.FindVolume(name) ?? throw ApiProblemFactory.CreateFullNameNotFound("volume", name);
         if (FailoverRules.FindRefusal(state, volume) is { } refusal)
-            throw ApiProblemFactory.CreateRefused(refusal);
+            throw refusal;
         var home = volume.Homes[0].Node;
         return (new VolumeMovePlan(state, volume, home, now), home);
     }
@@ -82,7 +109,7 @@ internal sealed class FailoverRoutes(
 
     private async Task<RestorePlan> FailOverAsync(MutatingApiRequest<VolumeFailoverRequest> request)
     {
-        request.RejectPrecondition("A volume");
+        var reviewed = ParseTag(request);
         var name = request.Http.GetRouteText("volume");
         var (requested, agreed) = request.ReadBody();
         var (group, _) = FindLost(store.Current, name, time.GetUtcNow());
@@ -97,7 +124,12 @@ internal sealed class FailoverRoutes(
             {
                 var change = new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids);
                 var (lost, home) = FindLost(tx.State, name, change.Now);
-                var (dataFrom, standby, backup) = FailoverRules.SelectSource(tx.State, name, standbys, agreed)
+                var (dataFrom, standby, backup) = FailoverRules.SelectSource(
+                    tx.State,
+                    name,
+                    standbys,
+                    agreed ?? reviewed
+                )
                     ?? throw ApiProblemFactory.CreateRefused(
                         $"Volume {name} has neither a standby copy that can be used nor a backup of its files. {string.Join(' ', notes.Append(tx.State.FormatOtherRecovery(name, "NODE --use")))}."
                     );
@@ -114,16 +146,8 @@ internal sealed class FailoverRoutes(
                 // The backup that was restored has the data as it was at the restore.
                 var repeatsRestore = standby is null && backup!.Id == restore?.Backup;
                 var loss = DescribeLoss(tx.State, home, repeatsRestore ? restore!.At : dataFrom, change.Now);
-                return plan with
-                {
-                    Warnings =
-                    [
-                        .. notes,
-                        .. DescribeRestore(name, restore, dataFrom, repeatsRestore),
-                        .. loss,
-                        .. plan.Warnings,
-                    ],
-                };
+                List<string> facts = [.. loss, .. notes, .. DescribeRestore(name, restore, dataFrom, repeatsRestore)];
+                return plan with { Warnings = [.. facts, .. plan.Warnings], Effects = [.. facts, .. plan.Effects] };
             },
             request.IsDryRun,
             request.Aborted
@@ -146,18 +170,28 @@ internal sealed class FailoverRoutes(
         var node = change.Tx.State.GetNodeName(standby.Node);
         var warnings = volumes
             .FindAll(volume => IsOtherLineage(change.Tx.State, volume, standby.Node))
-            .ConvertAll(volume =>
+            .ConvertAll(volume => new RestoreWarning(
                 $"The standby copy of {volume.Name} is of another lineage: it is from before the volume was restored, reset or created again."
-            );
+            ));
         if (newer is not null)
             warnings.Add(
-                $"Backup {newer.Id} is newer, from {newer.CreatedAt:u}. To use it instead: gantry backup restore {newer.Id}"
+                new(
+                    $"Backup {newer.Id} is newer, from {newer.CreatedAt:u}.",
+                    $"To use it instead: gantry backup restore {newer.Id}"
+                )
             );
-        return new RestorePlan(
+        var plan = new RestorePlan(
             FailoverHandler.Enqueue(change, volumes, standby.Node, standby.SyncedAt).Batch,
             volumes.ConvertAll(volume => new RestoredVolume(volume.Name, node, Backup: null, standby.SyncedAt)),
-            warnings
-        );
+            []
+        )
+        {
+            Effects =
+            [
+                $"The standby copy of {Quantity.FormatNames(volumes.Select(volume => volume.Name))} on node {node} becomes the current data.",
+            ],
+        };
+        return RestoreWarning.AddAll(plan, warnings);
     }
 
     private RestorePlan EnqueueRestore(ChangeContext change, List<Volume> volumes, VolumeBackup backup, string? node)
@@ -166,16 +200,14 @@ internal sealed class FailoverRoutes(
         var omitted = volumes.Select(volume => volume.Name).Except(saved.Select(snapshot => snapshot.Volume));
         var selection = new BackupSelection(backup, saved, saved.ConvertAll(snapshot => snapshot.Volume));
         var plan = planner.Enqueue(change, [selection], new RestoreBackupRequest(backup.Id, Node: node));
-        return plan with
-        {
-            Warnings =
+        return RestoreWarning.AddAll(
+            plan,
             [
-                .. plan.Warnings,
-                .. omitted.Select(volume =>
+                .. omitted.Select(volume => new RestoreWarning(
                     $"Volume {volume} is not in the backup. Its service waits until you restore or reset it."
-                ),
-            ],
-        };
+                )),
+            ]
+        );
     }
 
     // The nodes are asked, because a restored store does not know the last syncs.
@@ -193,9 +225,9 @@ internal sealed class FailoverRoutes(
             ct
         );
         if (results.Failures is [var (_, failure), ..])
-            throw ApiProblemFactory.CreateRefused(
-                $"The standby copy cannot be read. {failure.Message} To use a backup instead: gantry backup restore {names[0]}"
-            );
+            throw ApiProblemFactory
+                .CreateRefused($"The standby copy cannot be read. {failure.Message}")
+                .WithNextStep(DataNextSteps.RestoreBackup(names[0]));
         var standbys = results
             .Answers.Where(answer => answer.Item2 is not null)
             .Select(answer => new VolumeStandby(answer.Item1.Id, answer.Item2!.Value))

@@ -1,3 +1,4 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
@@ -20,17 +21,25 @@ namespace Gantry.Manager.Features.Standbys;
 internal static class FailoverRules
 {
     /// <returns>Why the volume must not fail over; null if it may.</returns>
-    public static string? FindRefusal(Snapshot state, Volume volume)
+    public static ApiProblemException? FindRefusal(Snapshot state, Volume volume)
     {
         if (volume.Homes.Count != 1)
-            return $"Volume {volume.Name} does not have its data on one node. Use 'gantry backup restore'.";
+            return ApiProblemFactory
+                .CreateRefused($"Volume {volume.Name} does not have its data on one node.")
+                .WithNextStep(DataNextSteps.RestoreBackup(volume.Name));
 
         var home = volume.Homes[0];
         var isLost = VolumeHomeOperations.IsLost(state, volume, home);
         var cannotRunTasks = state.Find(home.Node) is { State: NodeState.EngineDown } or { IsHeldBack: true };
         if (!isLost && !cannotRunTasks)
-            return $"Node {state.GetNodeName(home.Node)}, which has volume {volume.Name}, is not known to be down. To change the node without losing writes: gantry volume move {volume.Name} --to NODE";
-        return VolumeLocator.FindConflict(state, volume.Name);
+            return ApiProblemFactory
+                .CreateRefused(
+                    $"Node {state.GetNodeName(home.Node)}, which has volume {volume.Name}, is not known to be down."
+                )
+                .WithNextStep(DataNextSteps.MoveVolume(volume.Name));
+        return VolumeLocator.FindConflict(state, volume.Name) is { } conflict
+            ? ApiProblemFactory.CreateRefused(conflict)
+            : null;
     }
 
     /// <summary>Returns the nodes to ask for their standby copy.</summary>
@@ -59,7 +68,7 @@ internal static class FailoverRules
             return null;
         if (dataFrom < agreed)
             throw ApiProblemFactory.CreateRefused(
-                $"The data of {agreed:u} can no longer be used, only that of {dataFrom:u}. Run the command again."
+                $"The data of {agreed:u} can no longer be used, only that of {dataFrom:u}. Review the failover again."
             );
         if (standby is null)
             return new(dataFrom, Standby: null, backup);

@@ -30,7 +30,7 @@ internal sealed class RemoveVolumeOperation(StateStore store, NodeClient nodeCli
     {
         var isOperator = call.Caller.Access >= AccessLevel.Operate;
         if (CheckNotInUse(store.Current, volume, nodes) is { } used)
-            throw ApiProblemFactory.CreateRefused(used);
+            throw used;
         foreach (var node in call.IsDryRun ? [] : nodes)
         {
             try
@@ -61,12 +61,20 @@ internal sealed class RemoveVolumeOperation(StateStore store, NodeClient nodeCli
             )
                 is { } stillUsed
         )
-            throw ApiProblemFactory.CreateRefused(stillUsed);
+            throw stillUsed;
         return [.. nodes.Select(n => n.Name)];
     }
 
+    /// <returns>The refusal to delete the last copy of lost data; null if these copies can go.</returns>
+    public static ApiProblemException? CheckNotLastCopy(Snapshot state, IReadOnlyCollection<DataCopy> removed) =>
+        DataLoss.Find(state, removed).FirstOrDefault() is { } loss
+            ? ApiProblemFactory
+                .CreateRefused(loss.DescribeLastCopy())
+                .WithNextStep(DataNextSteps.ResetVolume(loss.Copy.Subject))
+            : null;
+
     /// <returns>Why the record of the volume must stay; null if it is gone, or belongs to a stack.</returns>
-    private static string? RemoveStandalone(Transaction tx, string name, Actor actor, DateTimeOffset now)
+    private static ApiProblemException? RemoveStandalone(Transaction tx, string name, Actor actor, DateTimeOffset now)
     {
         if (tx.State.FindVolume(name) is not { IsStandalone: true } volume)
             return null;
@@ -79,10 +87,12 @@ internal sealed class RemoveVolumeOperation(StateStore store, NodeClient nodeCli
         return null;
     }
 
-    private static string? CheckNotInUse(Snapshot state, string volume, IReadOnlyList<Node> nodes)
+    private static ApiProblemException? CheckNotInUse(Snapshot state, string volume, IReadOnlyList<Node> nodes)
     {
         if (state.FindVolume(volume)?.Move is { IsActive: true })
-            return $"Volume {volume} is being moved. Wait for that, or cancel it with 'gantry volume move {volume} --cancel'.";
+            return ApiProblemFactory
+                .CreateRefused($"Volume {volume} is being moved.")
+                .WithNextStep(DataNextSteps.CancelMove(volume));
 
         var ids = nodes.Select(node => (NodeId?)node.Id).DefaultIfEmpty().ToList();
         var users = ids.SelectMany(node => DataLoss.FindUsers(state, volume, node))
@@ -92,13 +102,17 @@ internal sealed class RemoveVolumeOperation(StateStore store, NodeClient nodeCli
         if (users.Count > 0)
         {
             var (noun, pronoun) = users.Count == 1 ? ("service", "it") : ("services", "them");
-            return $"Volume {volume} is used by {noun} {string.Join(", ", users)}. Remove {pronoun} first with 'gantry service rm', or remove the volume from the compose file and deploy again.";
+            return ApiProblemFactory
+                .CreateRefused(
+                    $"Volume {volume} is used by {noun} {string.Join(", ", users)}. Remove {pronoun} first, or remove the volume from the compose file and deploy again."
+                )
+                .WithNextStep(DataNextSteps.RemoveService(users[0]));
         }
 
         var removed = DataInventory
             .Read(state)
             .OnNodes.Where(copy => copy.Name == volume && ids.Contains(copy.Node!.Id));
-        return DataLoss.Find(state, [.. removed]).FirstOrDefault()?.DescribeLastCopy();
+        return CheckNotLastCopy(state, [.. removed]);
     }
 
     // Otherwise services would still be sent to the node for data that is gone.

@@ -86,7 +86,7 @@ internal sealed class UseKeptCopyOperation(
         if (copy.Problem is { } problem)
             return $"The copy {copy.Name} cannot be used. {problem}";
         if (copy.Node!.State != NodeState.Ready)
-            return $"Node {copy.Node.Name}, which has the copy, is not ready. Check it with 'gantry node ls'.";
+            return $"Node {copy.Node.Name}, which has the copy, is not ready.";
         if (state.FindVolume(copy.Subject) is { } volume && !state.IsLocal(volume))
             return $"Volume {volume.Name} is not stored on a node. Save the copy with 'gantry volume backup {copy.Name} FILE', and restore that file with 'gantry volume restore {volume.Name} FILE'.";
         return VolumeLocator.FindConflict(state, copy.Subject)

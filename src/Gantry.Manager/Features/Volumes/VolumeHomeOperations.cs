@@ -115,7 +115,7 @@ internal static class VolumeHomeOperations
             .ToList();
         var undecided = VolumeHomeDecision.FindUndecided(volume, copies, isPerNode: false);
         if (lost.Count == 0 && undecided.Count == 0)
-            return $"Volume {name} has not lost its data, so there is nothing to reset. To delete the data, remove the services that use it, then run 'gantry volume rm {name}'.";
+            return $"Volume {name} has not lost its data, so there is nothing to reset. To delete the data, remove the services that use it, and then the volume.";
         if (FindMoveProblem(volume) is { } moving)
             return moving;
 

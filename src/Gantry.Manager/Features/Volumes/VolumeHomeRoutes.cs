@@ -1,12 +1,14 @@
 using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
+using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Volumes;
 
@@ -26,25 +28,12 @@ internal sealed class VolumeHomeRoutes(
             Describe(
                 "Starts to move the data of a volume to another node. The member move of the volume shows its progress and result."
             ),
-            request =>
-                ChangeAsync(request, request.ReadBody, (context, name, body) =>
-                    VolumeHomeOperations.Move(
-                        context,
-                        name,
-                        FindNode(context, body.From),
-                        context.Tx.State.ResolveNode(body.To)
-                    )
-                )
+            MoveAsync
         );
         routes.MapMutation(
             VolumeApi.CancelMove,
             Describe("Cancels the move of a volume. Its data stays where it is."),
-            request =>
-                ChangeAsync(
-                    request,
-                    () => new NoContent(),
-                    (context, name, _) => VolumeHomeOperations.CancelMove(context, name)
-                )
+            CancelMoveAsync
         );
         routes.MapMutation(
             VolumeApi.Use,
@@ -56,10 +45,16 @@ internal sealed class VolumeHomeRoutes(
             Describe(
                 "Gives up the lost data of a volume, so that its tasks start with an empty one. No copy is deleted."
             ),
-            request =>
-                ChangeAsync(request, request.ReadBody, (context, name, body) =>
-                    VolumeHomeOperations.Reset(context, name, FindNode(context, body.Node))
-                )
+            ResetAsync
+        );
+        routes.MapRead(
+            VolumeApi.GetProgress,
+            "Returns whether the services of a volume are ready again, after it got other data.",
+            ReadProgress,
+            (
+                "since",
+                "When it got that data (default: now). Services that are not ready five minutes later have failed."
+            )
         );
         routes.MapRead(
             NodeApi.GetDrainPlan,
@@ -79,10 +74,77 @@ internal sealed class VolumeHomeRoutes(
     private static Node? FindNode(ChangeContext context, string? name) =>
         name is null ? null : context.Tx.State.ResolveNode(name);
 
+    private ChangeProgress ReadProgress(HttpContext http)
+    {
+        var (state, name, now) = (store.Current, http.GetRouteText("volume"), time.GetUtcNow());
+        return VolumeItemMapper.Find(state, name) is null
+            ? throw ApiProblemFactory.CreateFullNameNotFound("volume", name)
+            : VolumeUserProgress.Read(
+                state,
+                [name],
+                http.GetQueryTime("since") ?? now,
+                now,
+                $"The data of volume {name} is in place."
+            );
+    }
+
+    private void ReportRestart(MutatingApiRequest request, string volume) =>
+        request.ReportProgressAt(VolumeApi.GetProgress.Bind(volume).WithQuery("since", $"{time.GetUtcNow():O}"));
+
+    private async Task<VolumeItem> MoveAsync(MutatingApiRequest<VolumeMoveRequest> request)
+    {
+        var item = await ChangeAsync(request, request.ReadBody, (context, name, body) =>
+            VolumeHomeOperations.Move(
+                context,
+                name,
+                FindNode(context, body.From),
+                context.Tx.State.ResolveNode(body.To)
+            )
+        );
+        if (request.WantsReview)
+            request.Announce(VolumeReviews.ForMove(store.Current, item));
+        if (item.Move is { Message: null } move)
+            request.ReportProgressOf(move.Operation);
+        return item;
+    }
+
+    private async Task<VolumeItem> CancelMoveAsync(MutatingApiRequest request)
+    {
+        var item = await ChangeAsync(
+            request,
+            () => new NoContent(),
+            (context, name, _) => VolumeHomeOperations.CancelMove(context, name)
+        );
+        request.Announce(
+            ChangeReview.Harmless($"The move of {item.Name} is cancelled. Its data stays on node {item.Move?.From}.")
+        );
+        return item;
+    }
+
+    private async Task<VolumeItem> ResetAsync(MutatingApiRequest<VolumeResetRequest> request)
+    {
+        var item = await ChangeAsync(request, request.ReadBody, (context, name, body) =>
+            VolumeHomeOperations.Reset(context, name, FindNode(context, body.Node))
+        );
+        if (request.WantsReview)
+            request.Announce(VolumeReviews.ForReset(store.Current, item.Name));
+        ReportRestart(request, item.Name);
+        return item;
+    }
+
     private async Task<VolumeItem> UseAsync(MutatingApiRequest<VolumeUseRequest> request)
     {
         request.RejectPrecondition("A volume");
         var (volume, body) = (request.Http.GetRouteText("volume"), request.ReadBody());
+        var item = await UseAsync(request, volume, body);
+        if (request.WantsReview)
+            request.Announce(VolumeReviews.ForUse(store.Current, volume, body));
+        ReportRestart(request, volume);
+        return item;
+    }
+
+    private async Task<VolumeItem> UseAsync(MutatingApiRequest request, string volume, VolumeUseRequest body)
+    {
         if (body.Copy is not null && body.Copy != volume)
         {
             var item = await useKeptCopy.RunAsync(volume, body, request.Context, request.Aborted);

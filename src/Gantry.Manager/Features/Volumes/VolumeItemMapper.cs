@@ -79,9 +79,20 @@ internal static class VolumeItemMapper
         !VolumeNameTemplate.IsTemplate(volume.Name) && !IsRemovedCopy(state, volume);
 
     private static bool LacksBackup(Snapshot state, Volume volume, ILookup<string, string> users) =>
-        volume.Spec.IsPersistent
-        && users.Contains(volume.Name)
-        && !DataInventory.Read(state).ListBackups(volume.Name).Any(copy => copy.ProtectsCurrentData);
+        volume.Spec.IsPersistent && users.Contains(volume.Name) && FindBackupTime(state, volume.Name) is null;
+
+    // A restore begins another lineage, but the backup that it has used has all that it has brought back.
+    private static DateTimeOffset? FindBackupTime(Snapshot state, string volume)
+    {
+        var restored = state.FindVolume(volume)?.Restore?.Backup;
+        return DataInventory
+            .Read(state)
+            .ListBackups(volume)
+            .FirstOrDefault(copy =>
+                (copy.Name == restored ? copy with { IsOtherLineage = false } : copy).ProtectsCurrentData
+            )
+            ?.At;
+    }
 
     private static ILookup<string, string> GetUsers(Snapshot state) =>
         (
@@ -105,7 +116,6 @@ internal static class VolumeItemMapper
             .Where(copy => copy.IsFormerHome(state, volume))
             .Select(copy => copy.Node.Id);
         var data = DataInventory.Read(state);
-        var backedUpAt = data.ListBackups(volume.Name).FirstOrDefault(copy => copy.ProtectsCurrentData)?.At;
         var conditions = VolumeConditions.Derive(state, volume);
         return new VolumeItem(
             volume.Name,
@@ -124,7 +134,7 @@ internal static class VolumeItemMapper
                 && !HasPrefixOfStack(state, volume.Name),
             Labels = volume.Spec.Labels,
             StaleNodes = GetNames(state, volume.StaleNodes.Except(newer)),
-            BackedUpAt = backedUpAt,
+            BackedUpAt = FindBackupTime(state, volume.Name),
             DumpedAt = data.ListDumps(volume.Name).FirstOrDefault(copy => copy.ProtectsCurrentData)?.At,
             LacksBackup = LacksBackup(state, volume, users),
             Copies = ListCopies(state, volume.Name),
@@ -172,10 +182,11 @@ internal static class VolumeItemMapper
         var original = state.FindVolume(GetListedName(state, created[0].Node, name));
         var owners = created.Select(made => made.Spec.Stack).OfType<string>();
         var stack = original?.Stack ?? owners.FirstOrDefault(owner => state.FindStack(owner) is not null);
-        var awaitsDeploy = !owners.Any() && HasPrefixOfStack(state, name);
         return new VolumeItem(name, stack, created[0].Spec.Driver, false, GetNames(state, byStaleness[false]), [])
         {
-            Kept = original is null && stack is null && !awaitsDeploy,
+            // No stack has created a volume that was restored under a new name.
+            Kept = original is null && stack is null && owners.Any(),
+            BackedUpAt = FindBackupTime(state, name),
             StaleNodes = GetNames(state, byStaleness[true]),
             Copies = ListCopies(state, name),
         };

@@ -1,3 +1,4 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -96,7 +97,7 @@ internal static class VolumeLocator
     /// <returns>Why a restore or a failover of the volume must wait; null if it can start.</returns>
     public static string? FindConflict(Snapshot state, string volume) =>
         state.FindVolume(volume)?.Move is { IsActive: true } || IsRestoring(state, volume)
-            ? $"Volume {volume} is being moved or restored. Wait for that: gantry operation ls"
+            ? $"Volume {volume} is being moved or restored. Wait until that has ended."
             : null;
 
     /// <summary>
@@ -172,9 +173,9 @@ internal static class VolumeLocator
     private static Node EnsureConnected(Node node, string volume) =>
         node.State is not (NodeState.Down or NodeState.Unknown)
             ? node
-            : throw ApiProblemFactory.CreateWorkerUnreachable(
-                $"Node {node.Name}, which has volume {volume}, is unreachable. Run 'gantry node ls' to see how long it has been unreachable."
-            );
+            : throw ApiProblemFactory
+                .CreateWorkerUnreachable($"Node {node.Name}, which has volume {volume}, is unreachable.")
+                .WithNextStep(DataNextSteps.CheckNode(node.Name));
 
     private static string FormatNames(IReadOnlyList<Node> nodes) => string.Join(", ", nodes.Select(n => n.Name));
 }

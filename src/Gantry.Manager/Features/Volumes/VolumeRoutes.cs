@@ -119,9 +119,9 @@ internal sealed class VolumeRoutes(
         var removesCopies = request.Http.GetQueryFlag("copies");
         var nodes = VolumeLocator.ToRemove(state, name, node);
         if (nodes.Count == 0 && state.FindVolume(name) is null && !removesCopies)
-            throw ApiProblemFactory.CreateRefused(
-                $"Only copies of volume {name} are left. To remove them: gantry volume rm {string.Join(' ', copies)}"
-            );
+            throw ApiProblemFactory
+                .CreateRefused($"Only copies of volume {name} are left.")
+                .WithNextStep(DataNextSteps.RemoveCopies(name, string.Join(' ', copies)));
 
         // All nodes are checked first, because a copy may be all that is left of a volume whose node is down.
         var further = (removesCopies ? copies : []).ToDictionary(
@@ -137,6 +137,13 @@ internal sealed class VolumeRoutes(
         );
         foreach (var (copy, holders) in further)
             await removeVolume.RunAsync(copy, holders, isEverywhere: node is null, request.Context, request.Aborted);
-        return item with { Nodes = removed, StaleNodes = [.. item.StaleNodes.Intersect(removed)] };
+        if (request.WantsReview)
+            request.Announce(VolumeReviews.ForRemoval(state, name, further.Prepend(new(name, nodes))));
+
+        return item with
+        {
+            Nodes = removed,
+            StaleNodes = [.. item.StaleNodes.Intersect(removed)],
+        };
     }
 }

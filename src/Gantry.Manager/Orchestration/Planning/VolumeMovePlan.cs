@@ -46,7 +46,7 @@ internal sealed class VolumeMovePlan
     public string? FindProblem()
     {
         if (_state.Find(_source)?.State != NodeState.Ready)
-            return $"Node {_state.GetNodeName(_source)}, which has the data, is not ready. Check it with 'gantry node ls'.";
+            return $"Node {_state.GetNodeName(_source)}, which has the data, is not ready.";
         if (Uses.Find(use => use.IsGlobal) is { } global)
             return $"The global service {global.Service.FullName} has its own volume {global.Volume.Name} on each node, so that volume cannot move.";
         if (DisruptionBudget.IsExceededBy(_state, _state.FindHolders(_source, Volumes)))
@@ -67,7 +67,7 @@ internal sealed class VolumeMovePlan
         if (Volumes.Find(v => v.FindHome(target.Id) is not null) is { } present)
             return $"Node {target.Name} has current data of its own in volume {present.Name}.";
         if (!target.TakesTasks)
-            return $"Node {target.Name} does not accept tasks. Check it with 'gantry node ls'.";
+            return $"Node {target.Name} does not accept tasks.";
         if (
             Volumes.Find(v =>
                 target.ForeignVolumes.Contains(v.Name) && target.FindMarker(v.Name) is not { Generation: > 0 }

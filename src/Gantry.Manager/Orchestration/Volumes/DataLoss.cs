@@ -44,10 +44,9 @@ internal sealed record DataLoss(DataCopy Copy, IReadOnlyList<string> Services)
         return [.. names.Union(pending).Order(StringComparer.Ordinal)];
     }
 
-    /// <summary>Says why the last copy must stay, and how to give the data up.</summary>
+    /// <summary>Says why the last copy must stay.</summary>
     public string DescribeLastCopy() =>
-        $"The data of volume {Copy.Subject} is lost, and this is its last copy. {string.Join(", ", Services)} waits for it. "
-        + $"Use the copy as 'gantry explain {Services[0]}' shows, or give the data up first: gantry volume reset {Copy.Subject}";
+        $"The data of volume {Copy.Subject} is lost, and this is its last copy. {string.Join(", ", Services)} waits for it.";
 
     private static List<string> FindDependents(Snapshot state, DataCopy copy, IReadOnlyCollection<DataCopy> removed)
     {

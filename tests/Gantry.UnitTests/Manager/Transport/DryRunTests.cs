@@ -114,6 +114,7 @@ public sealed partial class DryRunTests
         ["POST /v1/backups/verify"] = "{}",
         ["POST /v1/backups/restore"] = """{"target":"old_data"}""",
         ["DELETE /v1/backups/{backup}"] = "",
+        ["POST /v1/backups/{backup}/load"] = """{"command":"psql"}""",
         ["POST /v1/backups/{backup}/pin"] = "",
         ["POST /v1/backups/{backup}/unpin"] = "",
         ["POST /v1/backups/{backup}/accept-shrink"] = "",

@@ -192,7 +192,12 @@ internal sealed class BackupCatalog(
                 // A restore or a drill may be about to read one of them. The next backup catches up.
                 var isRead = state
                     .FindRepositoryUsers(repository.Record.Stack)
-                    .Any(o => o.Type is NodeOperationType.RestoreVolumes or NodeOperationType.DrillBackup);
+                    .Any(o =>
+                        o.Type
+                            is NodeOperationType.RestoreVolumes
+                                or NodeOperationType.DrillBackup
+                                or NodeOperationType.LoadDump
+                    );
                 if (isRead || repository.Record.IsDamaged || state.FindBackup(added) is not { } backup)
                     return;
                 foreach (

@@ -34,7 +34,11 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
         if (request.CopiesSecrets && refresh is null)
             throw ApiProblemFactory.CreateRefused("Secrets are copied only into another stack. Name it with --as.");
         var plan = Enqueue(change, selections, request with { Path = request.Path?.Trim('/') }, refresh);
-        return refresh?.FindDanger(request.CopiesSecrets) is { } danger ? Guard(change, plan, danger, call) : plan;
+        if (refresh is null)
+            return plan;
+
+        plan = refresh.DescribeSecrets(plan, request.CopiesSecrets);
+        return refresh.FindDanger(request.CopiesSecrets) is { } danger ? Guard(change, plan, danger, call) : plan;
     }
 
     /// <inheritdoc cref="Enqueue(ChangeContext, RestoreBackupRequest, RequestContext)"/>
@@ -47,7 +51,7 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
     {
         var (state, batch) = (change.Tx.State, new NodeOperationBatch(change));
         ApiProblemFactory.ThrowIfRestoring(state);
-        var (volumes, warnings) = (new List<RestoredVolume>(), new List<string>());
+        var (volumes, warnings) = (new List<RestoredVolume>(), new List<RestoreWarning>());
 
         // Without the option, the commands in the warnings would replace the data of production.
         var options = request.As is null ? "" : $" --as {request.As}";
@@ -65,7 +69,7 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
                 selection,
                 node.Id,
                 request.Path,
-                SelectSecrets(selection, request, refresh, warnings)
+                request.CopiesSecrets && refresh?.FindSecrets(selection) is { Count: > 0 } secrets ? secrets : null
             );
             volumes.AddRange(
                 selection.Targets.Select(name => new RestoredVolume(name, node.Name, backup.Id, backup.CreatedAt))
@@ -76,7 +80,7 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
             );
             if (request.As is null)
                 warnings.AddRange(
-                    request.Path is { } path ? [DescribeRestart(path)] : FindReplacementWarnings(state, selection)
+                    request.Path is { } path ? [new(DescribeRestart(path))] : FindReplacementWarnings(state, selection)
                 );
         }
 
@@ -105,7 +109,11 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
             $"{change.Actor} started to restore {string.Join(", ", volumes.Select(v => $"{v.Name} from backup {v.Backup}"))}.",
             selections[0].Backup.Stack
         );
-        return new RestorePlan(batch.Id, volumes, [.. warnings.Distinct()]);
+        var plan = new RestorePlan(batch.Id, volumes, [])
+        {
+            Effects = RestoreReviews.ListEffects(state, volumes, request.Path),
+        };
+        return RestoreWarning.AddAll(plan, warnings);
     }
 
     private static RestorePlan Guard(ChangeContext change, RestorePlan plan, Danger danger, RequestContext call)
@@ -123,22 +131,6 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
             danger.Subject
         );
         return plan;
-    }
-
-    /// <returns>The secrets to copy with the data; null if there are none.</returns>
-    private static Dictionary<string, string>? SelectSecrets(
-        BackupSelection selection,
-        RestoreBackupRequest request,
-        StackRefresh? refresh,
-        List<string> warnings
-    )
-    {
-        if (refresh?.FindSecrets(selection) is not { Count: > 0 } secrets)
-            return null;
-        if (request.CopiesSecrets)
-            return secrets;
-        warnings.Add(refresh.DescribeUncopied(secrets.Values));
-        return null;
     }
 
     private static Node SelectNode(
@@ -186,7 +178,9 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
     )
     {
         if (node.State != NodeState.Ready)
-            return $"Node {node.Name} is not ready. Check it with 'gantry node ls', or choose another one with --node.";
+            throw ApiProblemFactory
+                .CreateRefused($"Node {node.Name} is not ready. Wait for it, or choose another node.")
+                .WithNextStep(DataNextSteps.CheckNode(node.Name));
         return FindPathProblem(request.Path, isAlone && selection.Snapshots.Count <= 1)
             ?? selection.Targets.Select(FindTargetProblem).FirstOrDefault(problem => problem is not null);
 
@@ -238,7 +232,7 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
                 movesWithOthers: !isAlone
             )
             where problem is not null
-            select $"{problem} Restore the volume on another node, or under another name with --as."
+            select $"{problem} Restore the volume on another node, or under another name."
         ).FirstOrDefault();
 
     private static string? FindNameProblem(Snapshot state, string name) =>
@@ -254,28 +248,38 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
         if (path is not null)
             return volume?.FindHome(node.Id) is { } home && !VolumeHomeOperations.IsLost(state, volume, home)
                 ? null
-                : $"Node {node.Name} does not have the data of volume {name}. Restore the file with --as, or restore the whole volume.";
+                : $"Node {node.Name} does not have the data of volume {name}. Restore the file under another name, or restore the whole volume.";
 
         // Restored and running members of one store, or services of one application, would exchange their data.
         var obstacle = VolumeLocator.FindRestoreObstacle(state, name, isAlone ? node : null, isForced: isAlone);
-        return obstacle is null || isAlone
-            ? obstacle
-            : $"Volume {name} is in use, and is restored together with others. Stop its stack first: gantry stack stop STACK";
+        if (obstacle is null || volume is not { IsRemoved: false, Stack: { } stack })
+            return obstacle;
+
+        var reason = isAlone ? "every node can mount it" : "is restored together with others";
+        throw ApiProblemFactory
+            .CreateRefused($"Volume {name} is in use, and {reason}.")
+            .WithNextStep(DataNextSteps.StopStackFirst(stack));
     }
 
-    private static IEnumerable<string> FindWarnings(BackupSelection selection, string options)
+    private static IEnumerable<RestoreWarning> FindWarnings(BackupSelection selection, string options)
     {
         var backup = selection.Backup;
         if (backup.Drill is { Problem: { } problem })
-            yield return $"Backup {backup.Id} has failed its drill. {problem}";
+            yield return new($"Backup {backup.Id} has failed its drill. {problem}");
         foreach (var snapshot in selection.Snapshots.Where(snapshot => snapshot.Files == 0))
-            yield return $"Volume {snapshot.Volume} has no files in backup {backup.Id}. To use an earlier one: gantry backup restore {snapshot.Volume} --at TIME{options}";
+            yield return new(
+                $"Volume {snapshot.Volume} has no files in backup {backup.Id}.",
+                $"To use an earlier one: gantry backup restore {snapshot.Volume} --at TIME{options}"
+            );
         if (selection.Snapshots.Exists(snapshot => snapshot.IsDump))
-            yield return $"A dump becomes a volume with one file, and is not loaded. To load it, pipe 'gantry backup cat {backup.Id}' into the database's client.";
+            yield return new(
+                $"A dump becomes a volume with one file, and is not loaded.",
+                $"To load it, pipe 'gantry backup cat {backup.Id}' into the database's client."
+            );
     }
 
     // The newest backup is often not the wanted one: it may be of a volume that was emptied or created again.
-    private static IEnumerable<string> FindHistoryWarnings(
+    private static IEnumerable<RestoreWarning> FindHistoryWarnings(
         Snapshot state,
         VolumeBackup backup,
         BackupSnapshot snapshot,
@@ -292,43 +296,59 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
             .OrderByDescending(other => other.CreatedAt)
             .ToList();
         if (state.IsOtherLineage(backup, snapshot))
-            yield return $"Backup {backup.Id} is of another lineage than the current data, which was restored, reset or created again since.";
+            yield return new(
+                $"Backup {backup.Id} is of another lineage than the current data, which was restored, reset or created again since."
+            );
         else if (earlier.Find(other => other.HasOtherLineage(backup)) is { } last)
-            yield return $"There are earlier backups of another lineage, which may have data that this one lacks. The last has {ByteSizeFormatter.Format(last.Snapshots.Sum(s => s.Bytes))}, from {last.CreatedAt:u}: gantry backup restore {last.Id}{options}";
+            yield return new(
+                $"There are earlier backups of another lineage, which may have data that this one lacks. The last has {ByteSizeFormatter.Format(last.Snapshots.Sum(s => s.Bytes))}, from {last.CreatedAt:u}.",
+                $"To use it: gantry backup restore {last.Id}{options}"
+            );
         if (
             earlier.Find(other => other.PrecedesShrink) is { } larger
             && BackupRetention.DescribeShrink(larger, backup) is { } shrink
         )
-            yield return $"{shrink} To use the larger one: gantry backup restore {larger.Id}{options}";
+            yield return new($"{shrink}", $"To use the larger one: gantry backup restore {larger.Id}{options}");
     }
 
     private static string DescribeRestart(string path) =>
         $"If /{path} exists, the tasks that use the volume are stopped while it is replaced. Otherwise they keep running: restart a program that still has the deleted file open.";
 
-    private static IEnumerable<string> FindReplacementWarnings(Snapshot state, BackupSelection selection)
+    private static IEnumerable<RestoreWarning> FindReplacementWarnings(Snapshot state, BackupSelection selection)
     {
         var backup = selection.Backup;
         var service = state.Services.FirstOrDefault(candidate => backup.BelongsTo(candidate.FullName));
         var homes = selection.Targets.SelectMany(name => state.FindVolume(name)?.Homes ?? []);
         if (homes.Any(home => state.Find(home.Node) is not { State: NodeState.Ready }))
-            yield return OldHomeWarning.Text;
+            yield return new(OldHomeWarning.Text);
         if (backup.Snapshots.Except(selection.Snapshots).Any(other => !other.IsDump))
-            yield return $"Backup {backup.Id} has more volumes, which may belong with this data. To restore all: gantry backup restore {backup.Id}";
+            yield return new(
+                $"Backup {backup.Id} has more volumes, which may belong with this data.",
+                $"To restore all: gantry backup restore {backup.Id}"
+            );
         if (state.FindDump(selection.Targets[0]) is { } dump && dump.CreatedAt > backup.CreatedAt)
-            yield return $"{dump.Service} has a newer dump, from {dump.CreatedAt:u}. To read it: gantry backup cat {dump.Id}";
+            yield return new(
+                $"{dump.Service} has a newer dump, from {dump.CreatedAt:u}.",
+                $"To read it: gantry backup cat {dump.Id}"
+            );
         if (service is not null && service.Revision != backup.Revision)
-            yield return $"The data is from revision {backup.Revision} of {backup.Service}, with image {backup.Image}. The service is now at revision {service.Revision}.";
+            yield return new(
+                $"The data is from revision {backup.Revision} of {backup.Service}, with image {backup.Image}. The service is now at revision {service.Revision}."
+            );
     }
 
-    private static IEnumerable<string> DescribeMoments(List<BackupSelection> selections)
+    private static IEnumerable<RestoreWarning> DescribeMoments(List<BackupSelection> selections)
     {
         var backups = selections.ConvertAll(selection => selection.Backup);
         var (first, last) = (backups.Min(backup => backup.CreatedAt), backups.Max(backup => backup.CreatedAt));
         if (backups.Count > 1 && (first != last || backups.Exists(backup => !backup.IsOfStackMoment)))
-            yield return $"These backups were saved separately, between {first:u} and {last:u}, so their data may not match. 'gantry backup ls' marks those of one moment; choose one with --at.";
+            yield return new(
+                $"These backups were saved separately, between {first:u} and {last:u}, so their data may not match.",
+                "'gantry backup ls' marks those of one moment; choose one with --at."
+            );
     }
 
-    private static IEnumerable<string> DescribeOmitted(
+    private static IEnumerable<RestoreWarning> DescribeOmitted(
         Snapshot state,
         string stack,
         List<BackupSelection> selections
@@ -337,7 +357,7 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
             .Volumes.Where(volume => volume.Stack == stack && volume.Homes.Count > 0)
             .Select(volume => volume.Name)
             .Except(selections.SelectMany(selection => selection.Snapshots).Select(snapshot => snapshot.Volume))
-            .Select(name => $"Volume {name} has no backup of its files, and stays as it is.");
+            .Select(name => new RestoreWarning($"Volume {name} has no backup of its files, and stays as it is."));
 
     // source: moby, daemon/names
     [GeneratedRegex(@"^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,199}\z")]

@@ -52,15 +52,36 @@ internal sealed class StackRefresh(Snapshot state, DataKeyCipher cipher, string 
     public bool NeedsStop() =>
         selections.CountBy(selection => selection.Backup.GetPlanId().Target).Any(service => service.Value > 1);
 
-    public string DescribeUncopied(IEnumerable<string> secrets) =>
-        $"The data may need the generated secret {string.Join(", ", secrets)}, and {stack} has another value. To copy it, add --copy-secrets. The deployers of {stack} can then read it.";
+    /// <summary>Adds to a plan which secrets are copied with the data, or are not.</summary>
+    public RestorePlan DescribeSecrets(RestorePlan plan, bool copiesSecrets)
+    {
+        if (ListSecrets() is not [_, ..] secrets)
+            return plan;
+
+        var effect =
+            $"Stack {stack} gets the value of the secret {string.Join(", ", secrets)}, which its deployers can then read.";
+        return copiesSecrets
+            ? plan with
+            {
+                Effects = [.. plan.Effects, effect],
+            }
+            : RestoreWarning.AddAll(
+                plan with
+                {
+                    UncopiedSecrets = secrets,
+                },
+                [
+                    new(
+                        DescribeUncopied(secrets),
+                        $"To copy it, add --copy-secrets. The deployers of {stack} can then read it."
+                    ),
+                ]
+            );
+    }
 
     public Danger? FindDanger(bool copiesSecrets)
     {
-        var uncopied = copiesSecrets
-            ? []
-            : selections.SelectMany(selection => FindSecrets(selection).Values).Distinct().ToList();
-        var advice = uncopied.Count > 0 ? $" {DescribeUncopied(uncopied)}" : "";
+        var advice = !copiesSecrets && ListSecrets() is [_, ..] uncopied ? $" {DescribeUncopied(uncopied)}" : "";
         var volumes = string.Join(", ", selections.SelectMany(selection => selection.Targets).Where(Replaces));
         return volumes == ""
             ? null
@@ -88,6 +109,12 @@ internal sealed class StackRefresh(Snapshot state, DataKeyCipher cipher, string 
             select (own.Name, name)
         ).ToDictionary();
     }
+
+    private List<string> ListSecrets() =>
+        [.. selections.SelectMany(selection => FindSecrets(selection).Values).Distinct()];
+
+    private string DescribeUncopied(IEnumerable<string> secrets) =>
+        $"The data may need the generated secret {string.Join(", ", secrets)}, and {stack} has another value.";
 
     private List<string> ListGenerated(string origin)
     {

@@ -2,6 +2,8 @@ using Gantry.Backup;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Backups.Repositories;
+using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -86,14 +88,23 @@ internal sealed class VolumeBackupRoutes(
 
     private async Task<RestorePlan> RestoreAsync(MutatingApiRequest<RestoreBackupRequest> request)
     {
-        request.RejectPrecondition("A restore");
         var body = request.ReadBody();
         await SyncAsync(body.Target, request.Aborted);
-        return await store.UpdateAsync(
-            tx => planner.Enqueue(new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids), body, request.Context),
-            request.IsDryRun,
-            request.Aborted
-        );
+        var plan = await store.UpdateAsync(tx => Enqueue(tx, request, body), request.IsDryRun, request.Aborted);
+        if (request.WantsReview)
+            request.Announce(RestoreReviews.Create(store.Current, body, plan));
+        request.ReportProgressOf(plan.Batch);
+        return plan;
+    }
+
+    private RestorePlan Enqueue(Transaction tx, MutatingApiRequest request, RestoreBackupRequest body)
+    {
+        var plan = planner.Enqueue(new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids), body, request.Context);
+        return request.IfMatch is null || request.IfMatch == RestoreReviews.GetTag(plan)
+            ? plan
+            : throw ApiProblemFactory.CreatePreconditionFailed(
+                "The restore would now use other backups than those that were reviewed."
+            );
     }
 
     private async Task ReadFileAsync(HttpContext http, CancellationToken ct)
@@ -155,6 +166,7 @@ internal sealed class VolumeBackupRoutes(
     {
         var (state, ct) = (store.Current, request.Aborted);
         var backup = GetBackup(state, request);
+        request.Announce(BackupReviews.ForHold(backup, hold.Set(backup, holds)));
         if (!request.IsDryRun && hold.Set(backup, holds) != backup)
         {
             var record = state.GetRepository(backup);
@@ -168,7 +180,10 @@ internal sealed class VolumeBackupRoutes(
                 backup,
                 hold,
                 holds,
-                request.Actor.CreateEvent(time.GetUtcNow(), eventType, message),
+                request.Actor.CreateEvent(time.GetUtcNow(), eventType, message) with
+                {
+                    Stack = backup.Stack,
+                },
                 ct
             );
         }
@@ -188,8 +203,10 @@ internal sealed class VolumeBackupRoutes(
         if (!repositories.CanOpen(record) && state.FindMember(record.Manager!.Value) is not null)
             throw ApiProblemFactory.CreateRefused(RepositoryProvider.DescribeOtherManager(state, record));
         var copies = DataInventory.Read(state).ListParts(backup);
-        if (DataLoss.Find(state, copies).FirstOrDefault() is { } loss)
-            throw ApiProblemFactory.CreateRefused(loss.DescribeLastCopy());
+        if (RemoveVolumeOperation.CheckNotLastCopy(state, copies) is { } refusal)
+            throw refusal;
+
+        request.Announce(BackupReviews.ForRemoval(state, backup));
         if (request.IsDryRun)
             return BackupItemMapper.ToItem(state, backup);
 

@@ -16,7 +16,13 @@ public sealed class KeptVolumeTests
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.Store.UpdateAsync(
-            tx => tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new VolumeSpec("shop_data")] }),
+            tx =>
+                tx.Put(
+                    tx.State.FindNode("n1")! with
+                    {
+                        MadeVolumes = [new VolumeSpec("shop_data") { Stack = "shop" }],
+                    }
+                ),
             Ct
         );
 
