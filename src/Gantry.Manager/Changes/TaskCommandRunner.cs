@@ -63,7 +63,12 @@ internal static class TaskCommandRunner
         await using var worker = await nodeClient.OpenAsync(task.NodeId!.Value, new NodeCommand.Exec(task.Id), ct);
         await SendAsync(worker, new ExecControlMessage(new ExecRequest(command, Stdin: input is not null)), ct);
 
-        // A command stops reading while nobody takes its output.
+        return await ExchangeAsync(worker, input, output, ct);
+    }
+
+    // Both at once, because a command stops reading while nobody takes its output.
+    private static async Task<(int? ExitCode, string Errors)> ExchangeAsync(Stream worker, Stream? input, Stream output, CancellationToken ct)
+    {
         using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var reading = ReadResultAsync(worker, output, stopCts.Token);
         var sending = input is null ? Task.CompletedTask : SendInputAsync(worker, input, stopCts.Token);

@@ -22,11 +22,7 @@ internal static class ImagePruneCommand
         if (context.IsDryRun || preview.Items.Count == 0)
             return Print(context, preview, "Would remove");
 
-        var question = $"Remove {string.Join("; ", preview.Items.Select(Format))}?";
-        if (
-            !context.Get(context.Common.Yes)
-            && !await ConfirmationPrompt.ConfirmAsync(context, preview: null, question, ct)
-        )
+        if (!await context.ConfirmEffectsAsync([ImageApi.Prune], "Remove these images?", ct))
             return ExitCode.Error;
         return Print(context, await PruneAsync(context, isDryRun: false, ct), "Removed");
     }

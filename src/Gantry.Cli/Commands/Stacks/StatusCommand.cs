@@ -4,7 +4,6 @@ using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Commands.Projects;
 using Gantry.Cli.Output;
-using Gantry.Cli.Output.Progress;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;

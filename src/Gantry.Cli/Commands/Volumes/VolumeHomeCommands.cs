@@ -3,8 +3,6 @@ using Gantry.Cli.Output;
 using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
-using Gantry.Model.Nodes;
-using Gantry.Model.Volumes;
 
 namespace Gantry.Cli.Commands.Volumes;
 

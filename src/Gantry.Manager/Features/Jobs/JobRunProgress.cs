@@ -27,7 +27,8 @@ internal static class JobRunProgress
             JobRunState.Running => (ChangeProgressState.Running, "is running"),
             JobRunState.Succeeded => (ChangeProgressState.Succeeded, "has succeeded"),
             JobRunState.Cancelled => (ChangeProgressState.Failed, "was cancelled"),
-            _ => (ChangeProgressState.Failed, "has failed"),
+            JobRunState.Skipped => (ChangeProgressState.Failed, "was skipped"),
+JobRunState.Failed or JobRunState.Unrecognized or _ => (ChangeProgressState.Failed, "has failed"),
         };
         var log = DataNextSteps.ShowRunLog(job.FullName, run.Number);
         return new ChangeProgress(outcome, $"Run {run.Number} of {job.FullName} {words}.")

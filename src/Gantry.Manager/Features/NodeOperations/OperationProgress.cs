@@ -10,6 +10,15 @@ namespace Gantry.Manager.Features.NodeOperations;
 /// <summary>Tells how far the operations of one request have come. Pure.</summary>
 internal static class OperationProgress
 {
+    private static readonly Dictionary<NodeOperationType, string> Phrases = new()
+    {
+        [NodeOperationType.BackUpVolumes] = "The backup of",
+        [NodeOperationType.FailOverVolume] = "The failover of",
+        [NodeOperationType.LoadDump] = "The load of the dump into",
+        [NodeOperationType.MoveVolume] = "The move of",
+        [NodeOperationType.Reboot] = "The reboot of node",
+    };
+
     public static void ReportProgressOf(this MutatingApiRequest request, int operation) =>
         request.ReportProgressAt(OperationApi.GetProgress.Bind($"{operation}"));
 
@@ -57,16 +66,13 @@ internal static class OperationProgress
     public static string Describe(Snapshot state, NodeOperation operation)
     {
         var name = operation.Subject.Split('/')[^1];
+        if (operation.Restore is { } restore)
+            return $"The restore of {Quantity.FormatNames(restore.Volumes)}";
+        if (Phrases.TryGetValue(operation.Type, out var phrase))
+            return $"{phrase} {name}";
+
         var node = operation.NodeId is { } id ? $" on node {state.GetNodeName(id)}" : "";
-        return operation.Type switch
-        {
-            NodeOperationType.Reboot => $"The reboot of node {name}",
-            NodeOperationType.LoadDump => $"The load of the dump into {name}",
-            NodeOperationType.MoveVolume => $"The move of {name}",
-            NodeOperationType.FailOverVolume => $"The failover of {name}",
-            NodeOperationType.RestoreVolumes => $"The restore of {Quantity.FormatNames(operation.Restore!.Volumes)}",
-            _ => $"Operation {operation.Id} ({operation.Type} of {operation.Subject}{node})",
-        };
+        return $"Operation {operation.Id} ({operation.Type} of {operation.Subject}{node})";
     }
 
     /// <summary>Returns the end of a sentence, such as <c>: 1 MiB of 3 MiB</c>; empty if nothing is being copied.</summary>

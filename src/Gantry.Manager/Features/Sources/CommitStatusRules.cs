@@ -30,14 +30,14 @@ internal static class CommitStatusRules
 
     /// <summary>Returns what a status links to: the site, or the page of the web UI that shows the failure; null for nothing.</summary>
     /// <param name="webUi">The URL of the web UI, with a slash at its end.</param>
-    public static string? FindLink(Snapshot state, GitSource source, CommitStatus status, string webUi) =>
-        status.Outcome switch
-        {
-            CommitOutcome.Deployed => FindUrl(state, source.Stack),
-            CommitOutcome.Refused or CommitOutcome.Failed when status.Preview is null && webUi != "" => webUi
-                + GetFailurePage(state, source, status),
-            _ => null,
-        };
+    public static string? FindLink(Snapshot state, GitSource source, CommitStatus status, string webUi)
+    {
+        if (status.Outcome == CommitOutcome.Deployed)
+            return FindUrl(state, source.Stack);
+
+        var hasFailed = status is { Outcome: CommitOutcome.Refused or CommitOutcome.Failed, Preview: null };
+        return hasFailed && webUi != "" ? webUi + GetFailurePage(state, source, status) : null;
+    }
 
     /// <summary>Returns a preview's own URL, or the first one of a stack that has a host name; null if there is none.</summary>
     public static string? FindUrl(Snapshot state, string stack) =>

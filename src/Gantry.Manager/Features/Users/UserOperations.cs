@@ -172,10 +172,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                         $"{call.Actor} changed group {name}: {string.Join(", ", group.Roles)}{FormatRules(group.AllowRules)}{string.Concat(group.SsoGroups.Select(value => $", SSO group {value}"))}."
                     ) with
                     {
-                        Difference = EventDifference.FromSettings(
-                            ("roles", string.Join(", ", before?.Roles ?? []), string.Join(", ", group.Roles)),
-                            ("allow", string.Join(", ", before?.AllowRules ?? []), string.Join(", ", group.AllowRules))
-                        ),
+                        Difference = Compare(before, group),
                     }
                 );
                 return group;
@@ -330,6 +327,12 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         user.IsInvited && (user.Groups.Count > 0 || !user.Name.Contains('@', StringComparison.Ordinal))
             ? "An invited user needs their email address as their name, and roles instead of groups."
             : null;
+
+    private static List<string>? Compare(UserGroup? before, UserGroup after) =>
+        EventDifference.FromSettings(
+            ("roles", string.Join(", ", before?.Roles ?? []), string.Join(", ", after.Roles)),
+            ("allow", string.Join(", ", before?.AllowRules ?? []), string.Join(", ", after.AllowRules))
+        );
 
     private static string FormatRules(IReadOnlyList<string> rules) => string.Concat(rules.Select(r => $", allow {r}"));
 

@@ -70,14 +70,8 @@ internal static class VolumeReviews
                 other.Name == (request.Copy ?? volume) && (node is null || other.Node!.Id == node.Id)
             )
             ?? new DataCopy(DataCopyKind.Stale, volume, volume) { Node = node };
-        var homes = state.FindVolume(volume)?.Homes ?? [];
-        if (
-            !copy.IsRenamed
-            && homes is [{ State: VolumeHomeState.Confirmed } home]
-            && home.Node == copy.Node!.Id
-            && VolumeProblem.Find(state, state.FindVolume(volume)!) is null
-        )
-            return ChangeReview.Harmless($"Volume {volume} already uses its data on node {copy.Node.Name}.");
+        if (IsInUse(state, copy))
+            return ChangeReview.Harmless($"Volume {volume} already uses its data on node {copy.Node!.Name}.");
 
         return ChangeReview.Disruptive([
             $"Volume {volume} then has the {Describe(copy)}.",
@@ -108,6 +102,9 @@ internal static class VolumeReviews
         VolumeUserProgress.ListRunningUsers(state, volumes) is [_, ..] users
             ? Quantity.FormatNames(users.Select(service => service.FullName))
             : null;
+
+    private static bool IsInUse(Snapshot state, DataCopy copy) =>
+        state.FindVolume(copy.Name) is { Homes: [var home] } volume && home.Node == copy.Node!.Id && VolumeProblem.Find(state, volume) is null;
 
     // The inventory lacks shared volumes, and those that a node has not reported yet.
     private static DataCopy FindCopy(DataInventory data, string name, Node node) =>

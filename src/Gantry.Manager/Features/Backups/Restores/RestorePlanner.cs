@@ -69,7 +69,7 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
                 selection,
                 node.Id,
                 request.Path,
-                request.CopiesSecrets && refresh?.FindSecrets(selection) is { Count: > 0 } secrets ? secrets : null
+                SelectSecrets(selection, request, refresh)
             );
             volumes.AddRange(
                 selection.Targets.Select(name => new RestoredVolume(name, node.Name, backup.Id, backup.CreatedAt))
@@ -132,6 +132,10 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
         );
         return plan;
     }
+
+    /// <returns>The secrets to copy with the data; null if there are none.</returns>
+    private static Dictionary<string, string>? SelectSecrets(BackupSelection selection, RestoreBackupRequest request, StackRefresh? refresh) =>
+        request.CopiesSecrets && refresh?.FindSecrets(selection) is { Count: > 0 } secrets ? secrets : null;
 
     private static Node SelectNode(
         Snapshot state,

@@ -11,6 +11,8 @@ namespace Gantry.Manager.Features.Backups.Restores;
 /// <summary>Says what a restore does to volumes and services. Pure.</summary>
 internal static class RestoreReviews
 {
+    public const int TagLength = 16;
+
     /// <param name="path">The only file or folder that is restored; null for the whole volumes.</param>
     public static List<string> ListEffects(Snapshot state, List<RestoredVolume> volumes, string? path)
     {
@@ -45,7 +47,7 @@ internal static class RestoreReviews
 
     /// <summary>Identifies the backups of a plan. One that is made after a review must not take the place of those in it.</summary>
     public static string GetTag(RestorePlan plan) =>
-        StableHash.ComputeSha256Hex(string.Join(' ', plan.Volumes.Select(volume => $"{volume.Name} {volume.Backup}")));
+        StableHash.ComputeSha256Hex(string.Join(' ', plan.Volumes.Select(volume => $"{volume.Name} {volume.Backup}")))[..TagLength];
 
     private static bool Exists(Snapshot state, string volume) =>
         HostPaths.IsPath(volume) || state.FindVolume(volume) is not null || state.FindCopies(volume).Count > 0;

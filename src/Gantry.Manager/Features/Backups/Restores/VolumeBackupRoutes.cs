@@ -88,19 +88,22 @@ internal sealed class VolumeBackupRoutes(
 
     private async Task<RestorePlan> RestoreAsync(MutatingApiRequest<RestoreBackupRequest> request)
     {
-        var body = request.ReadBody();
-        await SyncAsync(body.Target, request.Aborted);
-        var plan = await store.UpdateAsync(tx => Enqueue(tx, request, body), request.IsDryRun, request.Aborted);
+        var (tag, body) = (request.IfMatch, request.ReadBody());
+        if (tag is { Length: not RestoreReviews.TagLength })
+            request.RejectPrecondition("A restore that was not reviewed");
+
+await SyncAsync(body.Target, request.Aborted);
+        var plan = await store.UpdateAsync(tx => Enqueue(tx, request, body, tag), request.IsDryRun, request.Aborted);
         if (request.WantsReview)
             request.Announce(RestoreReviews.Create(store.Current, body, plan));
         request.ReportProgressOf(plan.Batch);
         return plan;
     }
 
-    private RestorePlan Enqueue(Transaction tx, MutatingApiRequest request, RestoreBackupRequest body)
+    private RestorePlan Enqueue(Transaction tx, MutatingApiRequest request, RestoreBackupRequest body, string? tag)
     {
         var plan = planner.Enqueue(new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids), body, request.Context);
-        return request.IfMatch is null || request.IfMatch == RestoreReviews.GetTag(plan)
+        return tag is null || tag == RestoreReviews.GetTag(plan)
             ? plan
             : throw ApiProblemFactory.CreatePreconditionFailed(
                 "The restore would now use other backups than those that were reviewed."

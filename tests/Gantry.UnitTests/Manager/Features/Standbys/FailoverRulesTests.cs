@@ -25,7 +25,7 @@ public sealed class FailoverRulesTests
 
         Assert.Contains(
             expected,
-            FailoverRules.FindRefusal(given.State, given.Volume) ?? "allowed",
+            FailoverRules.FindRefusal(given.State, given.Volume)?.Message ?? "allowed",
             StringComparison.Ordinal
         );
     }
