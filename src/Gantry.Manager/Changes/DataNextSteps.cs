@@ -25,7 +25,7 @@ internal static class DataNextSteps
         };
 
     public static NextStep ShowRunLog(string job, int run) =>
-        new("Read its output with", $"gantry logs {job} --run {run}")
+        new("Read its output with", $"gantry job logs {job} --run {run}")
         {
             Action = NextAction.ForPage("Show the log", $"jobs?job={job}&run={run}"),
         };

@@ -67,7 +67,12 @@ internal static class TaskCommandRunner
     }
 
     // Both at once, because a command stops reading while nobody takes its output.
-    private static async Task<(int? ExitCode, string Errors)> ExchangeAsync(Stream worker, Stream? input, Stream output, CancellationToken ct)
+    private static async Task<(int? ExitCode, string Errors)> ExchangeAsync(
+        Stream worker,
+        Stream? input,
+        Stream output,
+        CancellationToken ct
+    )
     {
         using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var reading = ReadResultAsync(worker, output, stopCts.Token);

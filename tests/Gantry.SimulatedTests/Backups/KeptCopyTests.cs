@@ -61,7 +61,7 @@ public sealed class KeptCopyTests
         Assert.Contains("B, other lineage)", await shop.RunAsync("volume ls --no-trunc"), StringComparison.Ordinal);
         Assert.Contains(
             "another lineage",
-            (await shop.Cluster.RunAsync("volume use shop_data --node one --dry-run")).Error,
+            (await shop.Cluster.RunAsync("volume use shop_data --node one --dry-run")).Out,
             StringComparison.Ordinal
         );
     }

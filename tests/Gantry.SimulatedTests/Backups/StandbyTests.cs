@@ -246,7 +246,7 @@ public sealed class StandbyTests
         await shop.Cluster.AdvanceAsync(3 * Interval);
 
         Assert.Equal(["first", "first"], ReadKept(shop));
-        Assert.Contains("gantry volume failover shop_data", reset.Error, StringComparison.Ordinal);
+        Assert.Contains("A failover would use it", reset.Error, StringComparison.Ordinal);
         Assert.Contains("shop_data.stale-", await shop.RunAsync("events"), StringComparison.Ordinal);
         Assert.NotNull(await FindStandbyNodeAsync(shop.Cluster));
     }

@@ -79,8 +79,8 @@ internal static class JobCommands
                         context.Printer.WriteLine(
                             context.IsDryRun ? $"Would cancel runs of {job.FullName}." : job.FullName
                         );
-if (context.IsDryRun)
-await context.PrintEffectsAsync(JobApi.Cancel.Bind(service, request), ct);
+                        if (context.IsDryRun)
+                            await context.PrintEffectsAsync(JobApi.Cancel.Bind(service, request), ct);
                         return ExitCode.Ok;
                     },
                     ct

@@ -56,14 +56,18 @@ internal static class NetworkChangeCommands
         };
         return command
             .With(networks, shared.Common.DryRun)
-            .WithAction(shared, (context, ct) =>
-                PerObjectCommandRunner.RunAsync(context, context.Get(networks), async name =>
-                {
-                    await context.ChangeAsync(NetworkApi.Remove.Bind(name), ct);
-                    context.Printer.WriteLine(context.IsDryRun ? $"Would remove network {name}." : name);
-                    if (context.IsDryRun)
-                        await context.PrintEffectsAsync(NetworkApi.Remove.Bind(name), ct);
-                    return ExitCode.Ok;
-                }, ct));
+            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(
+                    context,
+                    context.Get(networks),
+                    async name =>
+                    {
+                        await context.ChangeAsync(NetworkApi.Remove.Bind(name), ct);
+                        context.Printer.WriteLine(context.IsDryRun ? $"Would remove network {name}." : name);
+                        if (context.IsDryRun)
+                            await context.PrintEffectsAsync(NetworkApi.Remove.Bind(name), ct);
+                        return ExitCode.Ok;
+                    },
+                    ct
+                ));
     }
 }

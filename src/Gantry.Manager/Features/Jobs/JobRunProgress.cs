@@ -28,7 +28,7 @@ internal static class JobRunProgress
             JobRunState.Succeeded => (ChangeProgressState.Succeeded, "has succeeded"),
             JobRunState.Cancelled => (ChangeProgressState.Failed, "was cancelled"),
             JobRunState.Skipped => (ChangeProgressState.Failed, "was skipped"),
-JobRunState.Failed or JobRunState.Unrecognized or _ => (ChangeProgressState.Failed, "has failed"),
+            JobRunState.Failed or JobRunState.Unrecognized or _ => (ChangeProgressState.Failed, "has failed"),
         };
         var log = DataNextSteps.ShowRunLog(job.FullName, run.Number);
         return new ChangeProgress(outcome, $"Run {run.Number} of {job.FullName} {words}.")

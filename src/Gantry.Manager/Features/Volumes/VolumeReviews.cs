@@ -104,7 +104,9 @@ internal static class VolumeReviews
             : null;
 
     private static bool IsInUse(Snapshot state, DataCopy copy) =>
-        state.FindVolume(copy.Name) is { Homes: [var home] } volume && home.Node == copy.Node!.Id && VolumeProblem.Find(state, volume) is null;
+        state.FindVolume(copy.Name) is { Homes: [var home] } volume
+        && home.Node == copy.Node!.Id
+        && VolumeProblem.Find(state, volume) is null;
 
     // The inventory lacks shared volumes, and those that a node has not reported yet.
     private static DataCopy FindCopy(DataInventory data, string name, Node node) =>

@@ -64,13 +64,7 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
                 ?? FindPlacementProblem(state, selection, node, isAlone: selections.Count == 1, change.Now);
             if (problem is not null)
                 throw ApiProblemFactory.CreateRefused(problem);
-            RestoreHandler.Enqueue(
-                batch,
-                selection,
-                node.Id,
-                request.Path,
-                SelectSecrets(selection, request, refresh)
-            );
+            RestoreHandler.Enqueue(batch, selection, node.Id, request.Path, SelectSecrets(selection, request, refresh));
             volumes.AddRange(
                 selection.Targets.Select(name => new RestoredVolume(name, node.Name, backup.Id, backup.CreatedAt))
             );
@@ -134,8 +128,11 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
     }
 
     /// <returns>The secrets to copy with the data; null if there are none.</returns>
-    private static Dictionary<string, string>? SelectSecrets(BackupSelection selection, RestoreBackupRequest request, StackRefresh? refresh) =>
-        request.CopiesSecrets && refresh?.FindSecrets(selection) is { Count: > 0 } secrets ? secrets : null;
+    private static Dictionary<string, string>? SelectSecrets(
+        BackupSelection selection,
+        RestoreBackupRequest request,
+        StackRefresh? refresh
+    ) => request.CopiesSecrets && refresh?.FindSecrets(selection) is { Count: > 0 } secrets ? secrets : null;
 
     private static Node SelectNode(
         Snapshot state,

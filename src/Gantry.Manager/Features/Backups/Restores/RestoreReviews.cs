@@ -47,7 +47,9 @@ internal static class RestoreReviews
 
     /// <summary>Identifies the backups of a plan. One that is made after a review must not take the place of those in it.</summary>
     public static string GetTag(RestorePlan plan) =>
-        StableHash.ComputeSha256Hex(string.Join(' ', plan.Volumes.Select(volume => $"{volume.Name} {volume.Backup}")))[..TagLength];
+        StableHash.ComputeSha256Hex(string.Join(' ', plan.Volumes.Select(volume => $"{volume.Name} {volume.Backup}")))[
+            ..TagLength
+        ];
 
     private static bool Exists(Snapshot state, string volume) =>
         HostPaths.IsPath(volume) || state.FindVolume(volume) is not null || state.FindCopies(volume).Count > 0;

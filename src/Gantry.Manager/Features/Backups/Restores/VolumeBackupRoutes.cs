@@ -92,7 +92,7 @@ internal sealed class VolumeBackupRoutes(
         if (tag is { Length: not RestoreReviews.TagLength })
             request.RejectPrecondition("A restore that was not reviewed");
 
-await SyncAsync(body.Target, request.Aborted);
+        await SyncAsync(body.Target, request.Aborted);
         var plan = await store.UpdateAsync(tx => Enqueue(tx, request, body, tag), request.IsDryRun, request.Aborted);
         if (request.WantsReview)
             request.Announce(RestoreReviews.Create(store.Current, body, plan));

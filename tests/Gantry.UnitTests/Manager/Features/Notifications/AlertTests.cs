@@ -225,7 +225,7 @@ public sealed class AlertTests : IAsyncLifetime
     [Theory]
     [InlineData("""{"type":"pager","url":"https://example.test"}""", "pager")]
     [InlineData("""{"type":"webhook","url":"file:///secret"}""", "https://")]
-    [InlineData("""{"type":"mail","url":"smtp://example.test"}""", "--from")]
+    [InlineData("""{"type":"mail","url":"smtp://example.test"}""", "sender")]
     [InlineData("""{"type":"slack","url":"https://example.test","to":["a@example.test"]}""", "mail")]
     public async Task A_channel_that_cannot_work_is_refused_by_name(string body, string named)
     {
