@@ -8,7 +8,9 @@ public static class DeploymentStateExtensions
         state switch
         {
             DeploymentState.Running => "deploying",
-            DeploymentState.Unrecognized => "unknown",
-            _ => $"{state}".ToLowerInvariant(),
+            DeploymentState.Succeeded => "succeeded",
+            DeploymentState.Failed => "failed",
+            DeploymentState.Superseded => "superseded",
+            DeploymentState.Unrecognized or _ => "unknown",
         };
 }

@@ -40,6 +40,7 @@ public sealed class AttackTests
         "DELETE /v1/volumes/{volume}/move",
         "POST /v1/backups/restore",
         "POST /v1/backups/{backup}/accept-shrink",
+        "POST /v1/backups/{backup}/load",
         "POST /v1/backups/{backup}/pin",
         "POST /v1/backups/{backup}/unpin",
         "POST /v1/cluster/copy/resume",
