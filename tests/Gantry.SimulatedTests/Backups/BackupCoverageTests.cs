@@ -35,7 +35,7 @@ public sealed class BackupCoverageTests
         var saved = (await shop.Cluster.ListAsync<VolumeItem>("volume ls")).Where(volume =>
             volume.BackedUpAt is not null
         );
-        Assert.Equal("shop_data", Assert.Single(saved).Name);
+        Assert.Equal(Shop.Volumes, saved.Select(volume => volume.Name));
     }
 
     [Theory]

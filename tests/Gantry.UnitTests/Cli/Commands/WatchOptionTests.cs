@@ -109,9 +109,9 @@ public sealed class WatchOptionTests
 
         var drawn = result.Out.Split("\e[H\e[2J\e[3J");
         Assert.Equal(3, drawn.Length);
-        Assert.Matches("1/3 +running", drawn[1]);
+        Assert.Matches("1/3 +deploying", drawn[1]);
         Assert.Matches("3/3 +succeeded", drawn[2]);
-        Assert.DoesNotContain("running", drawn[2]);
+        Assert.DoesNotContain("deploying", drawn[2]);
     }
 
     [Fact]
