@@ -15,35 +15,47 @@ internal static class ChangeEffects
         return response;
     }
 
+    /// <summary>Prints the effects as notes, beside the output that the command has of its own.</summary>
     public static async Task PrintIfDryRunAsync(CommandContext context, ApiRequest change, CancellationToken ct)
     {
         if (context.IsDryRun && !context.IsQuiet)
-            Print(context, await context.Api.CallAsync(change.AsReview(), ct));
+            Write((await context.Api.CallAsync(change.AsReview(), ct)).Effects, context.Printer.WriteNote);
     }
 
-    /// <summary>Prints the plan and the effects of a change, and asks.</summary>
+    /// <exception cref="CliException">The server would refuse the change.</exception>
+    public static async Task PrintAsync(CommandContext context, ApiRequest change, CancellationToken ct) =>
+        Print(context, (await context.Api.CallAsync(change.AsReview(), ct)).Effects);
+
+    /// <summary>Prints the plans and the effects of some changes and asks, unless the user has agreed with <c>--yes</c>.</summary>
     /// <inheritdoc cref="ConfirmationPrompt.ConfirmAsync(Printer, string, CancellationToken)"/>
     public static async Task<bool> ConfirmAsync(
         CommandContext context,
-        ApiRequest change,
+        IEnumerable<ApiRequest> changes,
         string question,
         CancellationToken ct
     )
     {
-        var review = await context.Api.CallAsync(change.AsReview(), ct);
-        if (context.Printer.IsTerminal)
+        if (context.Get(context.Common.Yes))
+            return true;
+
+        foreach (var change in changes)
         {
-            if (review.Change is { } plan)
+            var review = await context.Api.CallAsync(change.AsReview(), ct);
+            if (review.Change is { } plan && context.Printer.IsTerminal)
                 StackChangePlanFormatter.Print(context, plan);
-            Print(context, review);
+            Print(context, review.Effects);
         }
 
         return await ConfirmationPrompt.ConfirmAsync(context.Printer, question, ct);
     }
 
-    private static void Print(CommandContext context, ChangeReview review)
+    /// <summary>Prints those of a dry run as its output, and the others as notes.</summary>
+    public static void Print(CommandContext context, IEnumerable<string> effects) =>
+        Write(effects, context.IsDryRun ? context.Printer.WriteLine : context.Printer.WriteNote);
+
+    private static void Write(IEnumerable<string> effects, Action<string> writeLine)
     {
-        foreach (var effect in review.Effects)
-            context.Printer.WriteNote(TerminalTextSanitizer.Sanitize(effect));
+        foreach (var effect in effects)
+            writeLine(TerminalTextSanitizer.Sanitize(effect));
     }
 }

@@ -22,10 +22,10 @@ internal static class NextSteps
     public static NextStep ListVariables(string stack, bool forPreviews) =>
         new("List the stored ones with", $"gantry env ls -p {stack}{(forPreviews ? " --previews" : "")}");
 
-    public static NextStep StartStack(string stack) =>
+    public static NextStep StartStack(string stack, bool isPreparation = false) =>
         new("Start it with", $"gantry stack start {stack}")
         {
-            Action = StackApi.Start.Bind(stack).ToAction($"Start {stack}"),
+            Action = StackApi.Start.Bind(stack).ToAction($"Start {stack}") with { IsPreparation = isPreparation },
         };
 
     public static NextStep RollBackStack(string stack) =>

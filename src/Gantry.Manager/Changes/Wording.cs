@@ -10,10 +10,13 @@ internal static class Wording
 
     public static string Choose(int count, string singular, string plural) => count == 1 ? singular : plural;
 
-    public static string List(IReadOnlyCollection<string> names) =>
-        names.Count <= MaxNames
-            ? string.Join(", ", names)
-            : $"{string.Join(", ", names.Take(MaxNames))} and {names.Count - MaxNames} more";
+    /// <summary>Returns the first names, and counts the others.</summary>
+    public static string List(IEnumerable<string> names)
+    {
+        var all = names.Distinct().ToList();
+        var first = string.Join(", ", all.Take(MaxNames));
+        return all.Count > MaxNames ? $"{first} and {all.Count - MaxNames} more" : first;
+    }
 
     /// <summary>Returns a sentence whose subject is the names; null if there are none.</summary>
     public static string? Describe(IReadOnlyCollection<string> names, string singular, string plural) =>

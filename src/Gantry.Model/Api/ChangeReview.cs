@@ -29,6 +29,10 @@ public sealed record ChangeReview(ChangeRisk Risk, IReadOnlyList<string> Effects
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Tag { get; init; }
 
+    /// <summary>Another request that the user may prefer to this one; null if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public NextAction? Alternative { get; init; }
+
     public static ChangeReview Harmless(params IEnumerable<string?> effects) => Create(ChangeRisk.None, effects);
 
     public static ChangeReview Disruptive(params IEnumerable<string?> effects) =>

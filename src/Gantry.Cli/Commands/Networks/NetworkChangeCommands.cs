@@ -56,14 +56,18 @@ internal static class NetworkChangeCommands
         };
         return command
             .With(networks, shared.Common.DryRun)
-            .WithAction(shared, (context, ct) =>
-                PerObjectCommandRunner.DeleteAsync(
+            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(
                     context,
-                    NetworkApi.Remove,
                     context.Get(networks),
-                    name => $"Would remove network {name}.",
+                    async name =>
+                    {
+                        await context.ChangeAsync(NetworkApi.Remove.Bind(name), ct);
+                        context.Printer.WriteLine(context.IsDryRun ? $"Would remove network {name}." : name);
+                        if (context.IsDryRun)
+                            await ChangeEffects.PrintAsync(context, NetworkApi.Remove.Bind(name), ct);
+                        return ExitCode.Ok;
+                    },
                     ct
-                )
-            );
+                ));
     }
 }

@@ -38,7 +38,7 @@ internal static class ProjectCommands
 
                 var down = StackApi.TakeDown.Bind(target.Stack);
                 var needsAnswer = !context.IsDryRun && !context.Get(context.Common.Yes);
-                if (needsAnswer && !await ChangeEffects.ConfirmAsync(context, down, $"Take {target.Stack} down?", ct))
+                if (needsAnswer && !await ChangeEffects.ConfirmAsync(context, [down], $"Take {target.Stack} down?", ct))
                     return ExitCode.Error;
 
                 return await new ChangeSubmitter(context).RunAsync(down, ct);

@@ -103,7 +103,7 @@ internal static class StackCommands
         var remove = StackApi.Remove.Bind(stack).WithQuery("volumes", withVolumes);
         var question = withVolumes ? $"Remove stack {stack} and the data in its volumes?" : $"Remove stack {stack}?";
         var needsAnswer = !context.IsDryRun && !context.Get(context.Common.Yes);
-        if (needsAnswer && !await ChangeEffects.ConfirmAsync(context, remove, question, ct))
+        if (needsAnswer && !await ChangeEffects.ConfirmAsync(context, [remove], question, ct))
             return ExitCode.Error;
 
         var code = await new ChangeSubmitter(context).RunAsync(remove, ct);

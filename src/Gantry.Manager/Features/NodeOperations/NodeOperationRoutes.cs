@@ -2,7 +2,6 @@ using System.Globalization;
 using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
-using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -32,17 +31,26 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
             "Returns one node operation, with its output.",
             (http, state) => (state.ToItem(Get(state, http)), null)
         );
+        routes.MapRead(
+            AccessLevel.Operate,
+            StackScopedRoleAccess.Any,
+            OperationApi.GetProgress,
+            "Returns how far an operation has come, with the others of its request.",
+            (http, _) => Task.FromResult(ReadProgress(store.Current, http))
+        );
         MapChange(
             routes,
             OperationApi.Retry,
             "Queues a failed or cancelled operation again, with the others of its request that did not succeed.",
-            NodeOperationTransitions.Retry
+            NodeOperationTransitions.Retry,
+            AnnounceRetry
         );
         MapChange(
             routes,
             OperationApi.Cancel,
             "Stops an operation. What it has done so far stays.",
-            NodeOperationTransitions.Cancel
+            NodeOperationTransitions.Cancel,
+            AnnounceCancel
         );
         routes.MapMutation(
             NodeApi.Reboot,
@@ -59,15 +67,41 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
 
     private async Task<NodeOperationItem> RebootAsync(MutatingApiRequest<RebootRequest> request)
     {
-        var name = request.Http.GetRouteText("node");
+        var (state, name, force) = (store.Current, request.Http.GetRouteText("node"), request.ReadBody().Force);
         var item = await ChangeAsync(request, change =>
-            RebootHandler.Enqueue(change, change.Tx.State.ResolveNode(name), request.ReadBody().Force)
+            RebootHandler.Enqueue(change, change.Tx.State.ResolveNode(name), force)
         );
         if (request.WantsReview)
-            request.Announce(NodeReviews.ForReboot(store.Current, store.Current.ResolveNode(name), time.GetUtcNow()));
-        request.ReportProgressAt(OperationApi.GetProgress.Bind($"{item.Id}"));
+            request.Announce(RebootHandler.Review(state, state.ResolveNode(name), time.GetUtcNow()));
+        request.ReportProgressOf(item.Id);
         return item;
     }
+
+    private static void AnnounceRetry(MutatingApiRequest request, NodeOperation operation, string subject)
+    {
+        var onlyReads =
+            operation.Type
+            is NodeOperationType.BackUpCluster
+                or NodeOperationType.BackUpVolumes
+                or NodeOperationType.DrillBackup
+                or NodeOperationType.MaintainRepository
+                or NodeOperationType.SyncStandby;
+        request.Announce(
+            new ChangeReview(onlyReads ? ChangeRisk.None : ChangeRisk.Disruption, [$"{subject} starts again."])
+        );
+        request.ReportProgressOf(operation.Id);
+    }
+
+    private static void AnnounceCancel(MutatingApiRequest request, NodeOperation operation, string subject) =>
+        request.Announce(
+            ChangeReview.Disruptive(
+                $"{subject} is cancelled.",
+                operation.StartedAt is null ? null : "What it has done so far stays."
+            )
+        );
+
+    private ChangeProgress ReadProgress(Snapshot state, HttpContext http) =>
+        OperationProgress.Read(state, Get(state, http), http.Caller, time.GetUtcNow());
 
     private static NodeOperation Get(Snapshot state, HttpContext http) =>
         Find(state, http.Caller, http.GetRouteText("operation"))
@@ -117,15 +151,20 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
         ApiRouteTable routes,
         ApiRoute<NodeOperationItem> route,
         string summary,
-        Action<ChangeContext, NodeOperation> apply
-    ) =>
-        routes.MapMutation(route, new RouteMetadata(AccessLevel.Admin, summary), request =>
-            ChangeAsync(request, change =>
+        Action<ChangeContext, NodeOperation> apply,
+        Action<MutatingApiRequest, NodeOperation, string> announce
+    ) => routes.MapMutation(route, new RouteMetadata(AccessLevel.Admin, summary), async request =>
+        {
+            var state = store.Current;
+            var item = await ChangeAsync(request, change =>
             {
                 apply(change, Get(change.Tx.State, request.Http));
                 return Get(change.Tx.State, request.Http);
-            })
-        );
+            });
+            var operation = Get(state, request.Http);
+            announce(request, operation, OperationProgress.Describe(state, operation));
+            return item;
+        });
 
     private async Task<NodeOperationItem> ChangeAsync(
         MutatingApiRequest request,

@@ -31,22 +31,6 @@ internal static class NodeReviews
             : ChangeReview.Harmless(effects);
     }
 
-    public static ChangeReview ForReboot(Snapshot state, Node node, DateTimeOffset now)
-    {
-        var outcome = DrainOutcome.Simulate(state, node, isForced: true, now);
-        var isOnlyManager = node.IsManager && state.Nodes.Count(other => other.IsManager) == 1;
-        return ChangeReview.Disruptive(
-            Wording.Describe(
-                outcome.Stopped,
-                $"is down until {node.Name} is back",
-                $"are down until {node.Name} is back"
-            ),
-            isOnlyManager ? $"{node.Name} is the only manager, so the API and the web UI are away meanwhile." : null,
-            DescribeMoves(state, node, outcome),
-            $"The machine of {node.Name} reboots once it has no tasks."
-        );
-    }
-
     public static ChangeReview ForLoss(Snapshot state, Node node) =>
         ChangeReview.Disruptive($"{node.Name} counts as down at once.", DescribeReplacements(state, node));
 

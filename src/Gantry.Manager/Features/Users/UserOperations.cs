@@ -101,7 +101,13 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                 now,
                 isNew ? EventType.UserCreated : EventType.UserUpdated,
                 $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}{FormatSignIn(next)}{(hasNewPassword ? ", new password" : "")}{FormatTotp(existing, next)}."
-            )
+            ) with
+            {
+                Difference = EventDifference.FromSettings(
+                    ("roles", FormatRoles(existing), FormatRoles(next)),
+                    ("allow", string.Join(", ", existing.AllowRules), string.Join(", ", next.AllowRules))
+                ),
+            }
         );
         return next;
     }
@@ -165,7 +171,10 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                         time.GetUtcNow(),
                         EventType.GroupUpdated,
                         $"{call.Actor} changed group {name}: {string.Join(", ", group.Roles)}{FormatRules(group.AllowRules)}{string.Concat(group.SsoGroups.Select(value => $", SSO group {value}"))}."
-                    )
+                    ) with
+                    {
+                        Difference = Compare(before, group),
+                    }
                 );
                 return group;
             },
@@ -345,6 +354,12 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         user.IsInvited && (user.Groups.Count > 0 || !user.Name.Contains('@', StringComparison.Ordinal))
             ? "An invited user needs their email address as their name, and roles instead of groups."
             : null;
+
+    private static List<string>? Compare(UserGroup? before, UserGroup after) =>
+        EventDifference.FromSettings(
+            ("roles", string.Join(", ", before?.Roles ?? []), string.Join(", ", after.Roles)),
+            ("allow", string.Join(", ", before?.AllowRules ?? []), string.Join(", ", after.AllowRules))
+        );
 
     private static string FormatRules(IReadOnlyList<string> rules) => string.Concat(rules.Select(r => $", allow {r}"));
 

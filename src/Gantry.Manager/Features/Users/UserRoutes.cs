@@ -112,10 +112,7 @@ internal sealed class UserRoutes(
     private Task<UserItem> StoreAsync(MutatingApiRequest<PutUserRequest> request)
     {
         var body = request.ReadBody();
-        if (body.Invite && identityProvider is null)
-            throw ApiProblemFactory.CreateRefused(
-                "An invited user logs in with single sign-on, which this cluster does not have. Give them a password instead."
-            );
+        var cannotLogIn = body.Invite && identityProvider is null;
         return ChangeAsync(
             request,
             "A user",
@@ -127,7 +124,13 @@ internal sealed class UserRoutes(
                     request.Context,
                     request.Aborted
                 ),
-            user => UserReviews.ForUser(store.Current, user),
+            user =>
+                cannotLogIn
+                    ? ChangeReview.Disruptive([
+                        $"{user.Name} cannot log in until single sign-on is set up.",
+                        .. UserReviews.ForUser(store.Current, user).Effects,
+                    ])
+                    : UserReviews.ForUser(store.Current, user),
             UserItemMapper.ToItem
         );
     }

@@ -6,6 +6,7 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.Volumes;
@@ -23,9 +24,28 @@ internal static class VolumeItemMapper
             .Where(name => state.FindVolume(name) is null)
             .Order(StringComparer.Ordinal);
         return state
-            .Volumes.Where(volume => !VolumeNameTemplate.IsTemplate(volume.Name) && !IsRemovedCopy(state, volume))
+            .Volumes.Where(volume => IsListed(state, volume))
             .Select(volume => ToItem(state, volume, users))
             .Concat(retained.Select(name => FindRetained(state, name)).OfType<VolumeItem>());
+    }
+
+    /// <summary>Returns the volumes of some stacks, without the cost of the others.</summary>
+    public static IEnumerable<VolumeItem> GetOfStacks(Snapshot state, HashSet<string> stacks)
+    {
+        var users = GetUsers(state);
+        return ListOwned(state, stacks).Select(volume => ToItem(state, volume, users));
+    }
+
+    /// <summary>Returns the names of the volumes of these stacks for which <see cref="VolumeItem.LacksBackup"/> holds.</summary>
+    public static List<string> ListUnsaved(Snapshot state, IEnumerable<Stack> stacks)
+    {
+        var users = GetUsers(state);
+        return
+        [
+            .. ListOwned(state, [.. stacks.Select(stack => stack.Name)])
+                .Where(volume => LacksBackup(state, volume, users))
+                .Select(volume => volume.Name),
+        ];
     }
 
     /// <summary>Also finds a kept or standby copy by its own name, although lists show it with its volume.</summary>
@@ -52,6 +72,28 @@ internal static class VolumeItemMapper
         || Find(state, name) is not null
         || state.Nodes.Any(node => node.ForeignVolumes.Contains(name));
 
+    private static IEnumerable<Volume> ListOwned(Snapshot state, HashSet<string> stacks) =>
+        state.Volumes.Where(volume => volume.Stack is { } stack && stacks.Contains(stack) && IsListed(state, volume));
+
+    private static bool IsListed(Snapshot state, Volume volume) =>
+        !VolumeNameTemplate.IsTemplate(volume.Name) && !IsRemovedCopy(state, volume);
+
+    private static bool LacksBackup(Snapshot state, Volume volume, ILookup<string, string> users) =>
+        volume.Spec.IsPersistent && users.Contains(volume.Name) && FindBackupTime(state, volume.Name) is null;
+
+    // A restore begins another lineage, but the backup that it has used has all that it has brought back.
+    private static DateTimeOffset? FindBackupTime(Snapshot state, string volume)
+    {
+        var restored = state.FindVolume(volume)?.Restore?.Backup;
+        return DataInventory
+            .Read(state)
+            .ListBackups(volume)
+            .FirstOrDefault(copy =>
+                (copy.Name == restored ? copy with { IsOtherLineage = false } : copy).ProtectsCurrentData
+            )
+            ?.At;
+    }
+
     private static ILookup<string, string> GetUsers(Snapshot state) =>
         (
             from service in state.Services
@@ -74,7 +116,6 @@ internal static class VolumeItemMapper
             .Where(copy => copy.IsFormerHome(state, volume))
             .Select(copy => copy.Node.Id);
         var data = DataInventory.Read(state);
-        var backedUpAt = data.ListBackups(volume.Name).FirstOrDefault(copy => copy.ProtectsCurrentData)?.At;
         var conditions = VolumeConditions.Derive(state, volume);
         return new VolumeItem(
             volume.Name,
@@ -93,9 +134,9 @@ internal static class VolumeItemMapper
                 && !HasPrefixOfStack(state, volume.Name),
             Labels = volume.Spec.Labels,
             StaleNodes = GetNames(state, volume.StaleNodes.Except(newer)),
-            BackedUpAt = backedUpAt,
+            BackedUpAt = FindBackupTime(state, volume.Name),
             DumpedAt = data.ListDumps(volume.Name).FirstOrDefault(copy => copy.ProtectsCurrentData)?.At,
-            LacksBackup = backedUpAt is null && users.Contains(volume.Name) && volume.Spec.IsPersistent,
+            LacksBackup = LacksBackup(state, volume, users),
             Copies = ListCopies(state, volume.Name),
             Conditions = conditions,
             Problem = conditions is [var problem, ..] ? $"{problem.Message} {problem.Fix}" : volume.Spec.WaitReason,
@@ -141,10 +182,11 @@ internal static class VolumeItemMapper
         var original = state.FindVolume(GetListedName(state, created[0].Node, name));
         var owners = created.Select(made => made.Spec.Stack).OfType<string>();
         var stack = original?.Stack ?? owners.FirstOrDefault(owner => state.FindStack(owner) is not null);
-        var awaitsDeploy = !owners.Any() && HasPrefixOfStack(state, name);
         return new VolumeItem(name, stack, created[0].Spec.Driver, false, GetNames(state, byStaleness[false]), [])
         {
-            Kept = original is null && stack is null && !awaitsDeploy,
+            // No stack has created a volume that was restored under a new name.
+            Kept = original is null && stack is null && owners.Any(),
+            BackedUpAt = FindBackupTime(state, name),
             StaleNodes = GetNames(state, byStaleness[true]),
             Copies = ListCopies(state, name),
         };

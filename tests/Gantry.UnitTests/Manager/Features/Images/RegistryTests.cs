@@ -349,7 +349,7 @@ public sealed class RegistryTests : IAsyncLifetime
         var images = (await ApiRig.ReadAsync(list, ApiJsonContext.Default.ListResponseImageItem)).Items;
         Assert.Equal([Image], images.Where(image => image.IsIncomplete).Select(image => image.Reference).Distinct());
         Assert.Contains(RestoreComparison.Compare(_rig.Store.Current, _rig.Blobs.Contains)!.Differences, difference =>
-            difference.Contains("image push", StringComparison.Ordinal)
+            difference.Contains("is not in the backup", StringComparison.Ordinal)
         );
     }
 

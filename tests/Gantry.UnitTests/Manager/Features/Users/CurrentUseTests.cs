@@ -100,15 +100,15 @@ public sealed class CurrentUseTests
     }
 
     [Fact]
-    public async Task An_invitation_needs_single_sign_on()
+    public async Task The_review_of_an_invitation_says_that_single_sign_on_is_missing()
     {
         await using var rig = await ApiRig.StartAsync();
 
-        await Assert.ThrowsAsync<ApiException>(() =>
-            rig.CallAsync(UserApi.Put.Bind("eve@example.com", new(ShopDeployer) { Invite = true }))
+        var review = await rig.CallAsync(
+            UserApi.Put.Bind("eve@example.com", new(ShopDeployer) { Invite = true }).AsReview()
         );
 
-        Assert.Null(rig.Store.Current.FindUser("eve@example.com"));
+        Assert.Contains("cannot log in", review.Effects[0], StringComparison.Ordinal);
     }
 
     private static ApiRequest<NewCredential> CreateToken(bool allows, string stack = "shop") =>
