@@ -107,7 +107,9 @@ public class GantryClient(HttpClient http, TimeProvider time)
         CancellationToken ct
     ) => http.SendAsync(message, completion, ct);
 
-    private async Task<HttpResponseMessage> SendWithRetriesAsync(
+    /// <summary>Sends a request until it is answered by a leader.</summary>
+    /// <inheritdoc cref="CallAsync" path="/exception"/>
+    protected async Task<HttpResponseMessage> SendWithRetriesAsync(
         ApiRequest request,
         HttpCompletionOption completion,
         CancellationToken ct

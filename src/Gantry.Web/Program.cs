@@ -1,11 +1,10 @@
 using Gantry.Web;
+using Gantry.Web.Actions;
 using Gantry.Web.Client;
-using Gantry.Web.Parts;
 using Microsoft.AspNetCore.Components;
 using Microsoft.AspNetCore.Components.Sections;
 using Microsoft.AspNetCore.Components.WebAssembly.Hosting;
-using MudBlazor;
-using MudBlazor.Services;
+using Microsoft.JSInterop;
 
 var builder = WebAssemblyHostBuilder.CreateDefault(args);
 builder.RootComponents.Add<App>("#app");
@@ -17,18 +16,6 @@ builder.RootComponents.Add(
     ParameterView.FromDictionary(new Dictionary<string, object?> { [nameof(SectionOutlet.SectionName)] = "title" })
 );
 
-builder.Services.AddMudServices(options =>
-{
-    // The buttons of a page are at its top right, where messages would cover the one that is needed next.
-    options.SnackbarConfiguration.PositionClass = Defaults.Classes.Position.BottomCenter;
-
-    // By default a message fades in for one second and out for two, in which it is too pale to read.
-    (
-        options.SnackbarConfiguration.ShowTransitionDuration,
-        options.SnackbarConfiguration.HideTransitionDuration,
-        options.SnackbarConfiguration.MaximumOpacity
-    ) = (0, 0, 100);
-});
 builder.Services.AddSingleton(
     new HttpClient { BaseAddress = new Uri(builder.HostEnvironment.BaseAddress), Timeout = Timeout.InfiniteTimeSpan }
 );
@@ -36,6 +23,12 @@ builder.Services.AddSingleton<BrowserTimeProvider>();
 builder.Services.AddSingleton<TimeProvider>(services => services.GetRequiredService<BrowserTimeProvider>());
 builder.Services.AddSingleton<GantryApiClient>();
 builder.Services.AddSingleton<ClusterStateCache>();
-builder.Services.AddScoped<ButtonActionRunner>();
+builder.Services.AddSingleton<ServerConnection>();
+builder.Services.AddSingleton<ActionTracker>();
+builder.Services.AddSingleton<ActionRunner>();
 builder.Services.AddScoped<StackDraftStorage>();
-await builder.Build().RunAsync();
+var host = builder.Build();
+
+// boot.js starts the runtime while the user still types into the login form.
+await host.Services.GetRequiredService<IJSRuntime>().InvokeVoidAsync("gantry.whenLoggedIn");
+await host.RunAsync();

@@ -6,8 +6,6 @@ namespace Gantry.Web.Client;
 public sealed class LiveList<T>(WatchableApiList<T> resource)
     where T : class
 {
-    private const int MaxGrownItems = 1_000;
-
     private Dictionary<string, T> _items = [];
 
     public WatchableApiList<T> Resource => resource;
@@ -31,8 +29,6 @@ public sealed class LiveList<T>(WatchableApiList<T> resource)
         else if (change.Change is { Item: { } item })
         {
             _items[resource.IdOf(item)] = item;
-            if (resource.TimeOf is { } getTime && _items.Count > MaxGrownItems)
-                TrimToNewest(getTime);
         }
         else if (change.Change is { } removed)
         {
@@ -42,10 +38,4 @@ public sealed class LiveList<T>(WatchableApiList<T> resource)
 
     /// <summary>Marks the list as refused by the server, so that pages stop waiting for it.</summary>
     public void MarkRejected() => IsLoaded = true;
-
-    private void TrimToNewest(Func<T, DateTimeOffset> getTime)
-    {
-        foreach (var old in _items.OrderByDescending(i => getTime(i.Value)).Skip(MaxGrownItems / 2).ToList())
-            _items.Remove(old.Key);
-    }
 }

@@ -6,11 +6,4 @@ namespace Gantry.Web.Client;
 /// <summary>A list of the API that can be watched.</summary>
 /// <param name="IdOf">The item's ID in the list's changes.</param>
 public sealed record WatchableApiList<T>(ApiRequest<ListResponse<T>> Request, Func<T, string> IdOf)
-    where T : class
-{
-    /// <summary>
-    /// Returns an item's creation time. Set for lists that only grow, so that a page which stays open keeps only the
-    /// newest items.
-    /// </summary>
-    public Func<T, DateTimeOffset>? TimeOf { get; init; }
-}
+    where T : class;

@@ -11,8 +11,6 @@ namespace Gantry.Web.Client;
 /// <summary>The lists that pages show.</summary>
 public static class WatchableApiLists
 {
-    public const int InitialEventCount = 200;
-
     public static WatchableApiList<StackItem> Stacks { get; } = new(StackApi.List, s => s.Name);
 
     public static WatchableApiList<SourceItem> Sources { get; } = new(SourceApi.List, source => source.Stack);
@@ -48,8 +46,7 @@ public static class WatchableApiLists
     public static WatchableApiList<NodeItem> Nodes { get; } = new(NodeApi.List, n => $"{n.Id}");
 
     /// <summary>
-    /// The deployments, without <see cref="Deployment.Tasks"/>: every page follows this list, and they would make it
-    /// megabytes.
+    /// The deployments, without <see cref="Deployment.Tasks"/>: they would make the list megabytes.
     /// </summary>
     public static WatchableApiList<Deployment> Deployments { get; } =
         new(DeploymentApi.List.WithQuery("brief", true), d => $"{d.Id}");
@@ -93,14 +90,4 @@ public static class WatchableApiLists
 
     public static WatchableApiList<DrainBlockingTask> ListDrainBlockers(string node) =>
         new(NodeApi.ListDrainBlockers.Bind(node), t => $"{t.Id}");
-
-    /// <summary>The newest <see cref="InitialEventCount"/>, and all that follow.</summary>
-    /// <param name="stack">The stack, or null for the whole cluster.</param>
-    public static WatchableApiList<EventItem> ListEvents(string? stack) =>
-        new(EventApi.List.WithQuery("limit", InitialEventCount).WithQuery("stack", stack), e =>
-            $"{e.Revision} {e.Event.At:O} {e.Event.Message}"
-        )
-        {
-            TimeOf = e => e.Event.At,
-        };
 }

@@ -1,16 +1,29 @@
 using Gantry.Model.Users;
-using MudBlazor;
 
 namespace Gantry.Web.Layout;
 
 /// <summary>The pages for the whole cluster. Each section is an entry of the menu, and its pages are its tabs.</summary>
 public static class Menu
 {
+    /// <summary>Tabs and parts of pages, which only the search lists.</summary>
+    public static IReadOnlyList<MenuPage> Parts { get; } =
+    [
+        new("ingress", "Routes and domains"),
+        new("ingress", "Certificates", Role.Viewer),
+        new("secrets?tab=configs", "Configs"),
+        new("notifications", "Notifications, channels and silences", Role.Viewer),
+        new("provisioning", "Operations", Role.Operator),
+        new("backups", "Restore, off-site storage and recovery key", Role.Viewer),
+        new("settings", "Profile, password and appearance"),
+        new("settings?tab=tokens", "Tokens"),
+        new("settings?tab=users", "Users", Role.Admin),
+    ];
+
     public static IReadOnlyList<MenuSection> Sections { get; } =
     [
         new(
             "Stacks",
-            Icons.Material.Outlined.Layers,
+            Icons.Stacks,
             [new("", "Stacks"), new("services", "Services"), new("jobs", "Jobs"), new("logs", "Logs")]
         )
         {
@@ -18,13 +31,18 @@ public static class Menu
         },
         new(
             "Activity",
-            Icons.Material.Outlined.Timeline,
-            [new("deployments", "Deployments"), new("events", "Events"), new("audit", "Audit", Role.Admin)]
+            Icons.Activity,
+            [
+                new("activity", "Activity"),
+                new("deployments", "Deployments"),
+                new("events", "Events"),
+                new("audit", "Audit", Role.Admin),
+            ]
         ),
-        new("Network", Icons.Material.Outlined.Public, [new("ingress", "Ingress"), new("networks", "Networks")]),
+        new("Network", Icons.Network, [new("ingress", "Ingress"), new("networks", "Networks")]),
         new(
             "Data",
-            Icons.Material.Outlined.Storage,
+            Icons.Data,
             [
                 new("volumes", "Volumes"),
                 new("backups", "Backups", Role.Viewer),
@@ -34,7 +52,7 @@ public static class Menu
         ),
         new(
             "Nodes",
-            Icons.Material.Outlined.Dns,
+            Icons.Nodes,
             [
                 new("nodes", "Nodes", Role.Viewer),
                 new("map", "Map", Role.Viewer),
@@ -44,9 +62,9 @@ public static class Menu
         ),
         new(
             "Alerts",
-            Icons.Material.Outlined.Notifications,
-            [new("notifications", "Notifications", Role.Viewer), new("monitoring", "Monitoring", Role.Viewer)]
+            Icons.Alerts,
+            [new("notifications", "Alerts", Role.Viewer), new("monitoring", "Monitoring", Role.Viewer)]
         ),
-        new("Settings", Icons.Material.Outlined.Settings, [new("settings", "Settings")]),
+        new("Settings", Icons.Settings, [new("settings", "Settings")]),
     ];
 }

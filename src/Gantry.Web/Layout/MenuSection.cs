@@ -1,7 +1,7 @@
 namespace Gantry.Web.Layout;
 
 /// <summary>An entry of the menu. It leads to the first of its pages that the user may see.</summary>
-/// <param name="Icon">The shapes of an SVG.</param>
+/// <param name="Icon">One of <see cref="Icons"/>.</param>
 public sealed record MenuSection(string Label, string Icon, IReadOnlyList<MenuPage> Pages)
 {
     /// <summary>The first segments of further addresses that belong to it.</summary>

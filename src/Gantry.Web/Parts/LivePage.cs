@@ -1,13 +1,15 @@
+using Gantry.Client;
 using Gantry.Web.Client;
 using Microsoft.AspNetCore.Components;
 
 namespace Gantry.Web.Parts;
 
-/// <summary>A page that shows the cluster's state, and renders again when it changes.</summary>
+/// <summary>A page or a part of one that shows the cluster's state, and renders again when it changes.</summary>
 public abstract class LivePage : ComponentBase, IDisposable
 {
     private readonly CancellationTokenSource _stopCts = new();
     private readonly Dictionary<(Type, string?), (object List, CancellationTokenSource Ending)> _followed = [];
+    private readonly Dictionary<(Type, string?), object> _polled = [];
 
     protected LivePage() => Leaving = _stopCts.Token;
 
@@ -18,13 +20,16 @@ public abstract class LivePage : ComponentBase, IDisposable
     protected ClusterStateCache Cluster { get; set; } = null!;
 
     [Inject]
+    protected ServerConnection Server { get; set; } = null!;
+
+    [Inject]
     protected GantryApiClient Api { get; set; } = null!;
 
     [Inject]
-    protected ButtonActionRunner Actions { get; set; } = null!;
+    protected BrowserTimeProvider Time { get; set; } = null!;
 
     [Inject]
-    protected TimeProvider Time { get; set; } = null!;
+    protected NavigationManager Navigation { get; set; } = null!;
 
     public void Dispose()
     {
@@ -35,36 +40,61 @@ public abstract class LivePage : ComponentBase, IDisposable
     protected virtual void Dispose(bool disposing)
     {
         Cluster.Changed -= Render;
+        Server.Changed -= Render;
         _stopCts.Cancel();
         _stopCts.Dispose();
         foreach (var (_, stopCts) in _followed.Values)
             stopCts.Dispose();
     }
 
-    protected override void OnInitialized() => Cluster.Changed += Render;
+    protected override void OnInitialized()
+    {
+        Cluster.Changed += Render;
+        Server.Changed += Render;
+    }
 
     /// <summary>
-    /// May be asked at each render: the browser shows another service on the same page, with other tasks.
+    /// Returns a list that is kept up to date while the page is shown, or until it asks for another list of such items.
+    /// May be called at each render.
     /// </summary>
     /// <param name="key">Tells apart several lists of such items on one page.</param>
-    /// <returns>
-    /// A list that is kept up to date while the page is shown, or until it asks for another list of such items.
-    /// </returns>
     protected LiveList<T> Follow<T>(WatchableApiList<T> resource, string? key = null)
         where T : class
     {
-        if (
-            _followed.TryGetValue((typeof(T), key), out var known)
-            && known.List is LiveList<T> followed
-            && followed.Resource.Request.Path == resource.Request.Path
-        )
+        var known = _followed.GetValueOrDefault((typeof(T), key));
+        if (known.List is LiveList<T> followed && followed.Resource.Request.Path == resource.Request.Path)
             return followed;
+
         known.Ending?.Cancel();
-        var list = new LiveList<T>(resource);
+        known.Ending?.Dispose();
         var stopCts = CancellationTokenSource.CreateLinkedTokenSource(Leaving);
+        var list = Cluster.Follow(resource, stopCts.Token);
         _followed[(typeof(T), key)] = (list, stopCts);
-        _ = Cluster.FollowAsync(list, stopCts.Token);
         return list;
+    }
+
+    /// <summary>Like <see cref="Follow"/>, for a response that cannot be watched.</summary>
+    /// <param name="seconds">The pause between two reads. Longer for one that asks nodes or storage.</param>
+    protected LiveDocument<T> Poll<T>(ApiRequest<T> request, int seconds = 2, string? key = null)
+        where T : class
+    {
+        if (_polled.GetValueOrDefault((typeof(T), key)) is LiveDocument<T> known)
+        {
+            known.Request = request;
+            return known;
+        }
+
+        var document = new LiveDocument<T>(Api, Server, Time, Render) { Request = request };
+        _polled[(typeof(T), key)] = document;
+        _ = document.PollAsync(TimeSpan.FromSeconds(seconds), Leaving);
+        return document;
+    }
+
+    /// <summary>Opens another page, unless the user has left this one meanwhile.</summary>
+    protected void GoOnTo(string page)
+    {
+        if (!Leaving.IsCancellationRequested)
+            Navigation.NavigateTo(page);
     }
 
     protected void Render() => _ = InvokeAsync(StateHasChanged);

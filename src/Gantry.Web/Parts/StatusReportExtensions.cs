@@ -1,9 +1,8 @@
 using Gantry.Model.Api;
-using Gantry.Model.Conditions;
 
 namespace Gantry.Web.Parts;
 
-/// <summary>Adds what only <c>gantry status</c> knows to the live state of stacks and services.</summary>
+/// <summary>Finds stacks and services in what <c>gantry status</c> reports.</summary>
 public static class StatusReportExtensions
 {
     public static StackStatus? Find(this StatusReport? report, string stack) =>
@@ -18,16 +17,7 @@ public static class StatusReportExtensions
             .FirstOrDefault()
             ?.Name;
 
-    /// <summary>Returns the state of a stack, with <c>failing</c> for one whose requests fail.</summary>
-    public static string FormatState(this StatusReport? report, StackItem stack) =>
-        report.ListFailingSites().Any(condition => condition.Stack == stack.Name) ? "failing" : stack.State;
-
-    /// <summary>Returns the state of a service, with <c>failing</c> for one whose requests fail.</summary>
-    public static string FormatState(this StatusReport? report, Client.ServiceSummary service) =>
-        service.InService > 0 && report.ListFailingSites().Any(condition => condition.Subject == service.FullName)
-            ? "failing"
-            : ObjectStateFormatter.FormatServiceState(service.State, service.InService);
-
-    private static IEnumerable<Condition> ListFailingSites(this StatusReport? report) =>
-        (report?.Conditions ?? []).Where(condition => condition.Type == ConditionType.RequestsFailing);
+    /// <returns>Null until the report has the service.</returns>
+    public static string? FindState(this StatusReport? report, Client.ServiceSummary service) =>
+        report.Find(service.Stack)?.Services.FirstOrDefault(status => status.Name == service.Name)?.DisplayState;
 }

@@ -52,29 +52,11 @@ async function load(uri) {
     return new Response(file.content, { headers: { 'content-type': file.type } });
 }
 
-/** Adds a script or a link before our own style sheet, whose rules must win. */
 function add(name, attributes) {
     const element = document.createElement(name);
     for (const [key, value] of Object.entries(attributes)) element.setAttribute(key, value);
-    document.getElementById('own-styles').before(element);
+    document.head.append(element);
     return new Promise((loaded, failed) => Object.assign(element, { onload: loaded, onerror: failed }));
-}
-
-/** Shows the home page's stacks and their problems while the application loads, which takes seconds on a slow line. */
-async function listStacks(main) {
-    if (location.pathname !== '/') return;
-    const status = await fetch('v1/status').then(answer => answer.json()).catch(() => undefined);
-    if (!status?.stacks?.length) return;
-    const list = document.getElementById('first-list').content.firstElementChild.cloneNode(true);
-    const pattern = list.querySelector('tbody tr');
-    pattern.replaceWith(...status.stacks.map(({ stack, state }) => {
-        const row = pattern.cloneNode(true);
-        const problem = status.conditions.find(condition => (condition.stack ?? stack) === stack);
-        row.cells[0].textContent = stack;
-        row.cells[1].textContent = problem ? `${state}: ${problem.message}` : state;
-        return row;
-    }));
-    main.replaceChildren(list);
 }
 
 async function start() {
@@ -83,23 +65,30 @@ async function start() {
     await new Promise(loaded => addEventListener('load', loaded));
     if (!document.getElementById('own-styles').sheet || !globalThis.gantry || !globalThis.logIn) throw new Error('A style sheet or script is missing.');
     const caller = await asking;
-    if (caller?.status === 401) await logIn(caller.headers.has('Gantry-First-User'));
-
-    // The application replaces this element, so a late answer changes nothing.
-    listStacks(document.querySelector('main'));
-    await Promise.all([
-        add('link', { rel: 'modulepreload', href: '_framework/dotnet.js' }),
-        add('link', { rel: 'stylesheet', href: '_content/MudBlazor/MudBlazor.min.css' }),
-        add('script', { src: '_content/MudBlazor/MudBlazor.min.js' }),
-        add('script', { src: '_framework/blazor.webassembly.js', autostart: 'false' }),
-    ]);
-    await Blazor.start({ loadBootResource: (type, name, uri) => type === 'dotnetjs' || type === 'manifest' ? undefined : load(uri) });
+    const login = caller?.status === 401 ? logIn(caller.headers.has('Gantry-First-User')) : undefined;
+    gantry.whenLoggedIn = () => login;
+    // The application loads while the user types. A scanner, or a visitor at the wrong address, downloads only the form.
+    if (login) await Promise.race([login, new Promise(typed => addEventListener('input', typed, { once: true }))]);
+    const starting = startRuntime();
+    // A failure loads the page again, which must not empty the form.
+    starting.catch(() => { });
+    await login;
+    await starting;
     isStarted = true;
     await keep();
 }
 
+async function startRuntime() {
+    await Promise.all([
+        add('link', { rel: 'modulepreload', href: '_framework/dotnet.js' }),
+        add('script', { src: '_framework/blazor.webassembly.js', autostart: 'false' }),
+    ]);
+    await Blazor.start({ loadBootResource: (type, name, uri) => type === 'dotnetjs' || type === 'manifest' ? undefined : load(uri) });
+}
+
 async function startOver() {
     if (isStarted) return;
+    await globalThis.gantry?.whenLoggedIn?.();
     await pause();
     location.reload();
 }

@@ -1,4 +1,4 @@
-// The content security policy refuses inline styles, so that no text can bring any with it. Blazor, MudBlazor and the terminal set theirs
+// The content security policy refuses inline styles, so that no text can bring any with it. Blazor and the terminal set theirs
 // from scripts, but in ways that count as inline: here they are turned into ways that do not.
 {
     const { nonce } = document.currentScript;
@@ -23,6 +23,16 @@ addEventListener('error', event => {
 const systemTheme = matchMedia('(prefers-color-scheme: dark)');
 const isDark = () => gantry.appearance() === 'system' ? systemTheme.matches : gantry.appearance() === 'dark';
 
+const showTheme = () => document.documentElement.toggleAttribute('data-dark', isDark());
+systemTheme.addEventListener('change', showTheme);
+
+// A double click acts once, also if the first has already ended, or has opened a dialog under the pointer.
+addEventListener('click', event => {
+    if (event.detail < 2 || !event.target.closest('button.button')) return;
+    event.preventDefault();
+    event.stopPropagation();
+}, { capture: true });
+
 // The terminal takes every key, Tab too: without a mouse, nobody could leave it.
 addEventListener('keydown', event => {
     if (event.key === 'Tab' && event.shiftKey && event.target.closest('.terminal')) event.stopPropagation();
@@ -33,9 +43,21 @@ globalThis.gantry = {
     appearance: () => localStorage.getItem('appearance') ?? 'system',
     chooseAppearance(appearance) {
         localStorage.setItem('appearance', appearance);
-        systemTheme.dispatchEvent(new Event('change'));
+        showTheme();
     },
-    minutesAheadOfUtc: () => -new Date().getTimezoneOffset(),
+    minutesAheadOfUtc: milliseconds => -new Date(milliseconds).getTimezoneOffset(),
+
+    /** Opens a dialog. Blazor removes it without closing it, so the browser would not give the focus back. */
+    showModal(dialog) {
+        const opener = document.activeElement;
+        dialog.showModal();
+        const observer = new MutationObserver(() => {
+            if (dialog.isConnected) return;
+            observer.disconnect();
+            if (document.activeElement === document.body) opener.focus();
+        });
+        observer.observe(document.body, { childList: true, subtree: true });
+    },
     isAtEnd: element => element.scrollHeight - element.scrollTop - element.clientHeight < 60,
     scrollToEnd: element => requestAnimationFrame(() => element.scrollTop = element.scrollHeight),
 
@@ -84,37 +106,28 @@ globalThis.gantry = {
             event.preventDefault();
             const line = source.value.slice(0, source.selectionStart).split('\n').pop();
             const indent = line.match(/^\s*/)[0] + (/:\s*$/.test(line) ? '  ' : '');
-            source.setRangeText('\n' + indent, source.selectionStart, source.selectionEnd, 'end');
-            source.dispatchEvent(new Event('input', { bubbles: true }));
+            // Unlike setRangeText, this keeps the history for undo.
+            document.execCommand('insertText', false, '\n' + indent);
         });
     },
 
-    /** Tells the page its theme, now and when it changes, and calls it for Ctrl K or ⌘K, wherever the focus is. */
+    /** Calls the page for Ctrl K or ⌘K, wherever the focus is. */
     listen(page) {
-        const showTheme = async () => {
-            const key = `theme-${isDark()}`;
-            await page.invokeMethodAsync('ShowTheme', isDark());
-            localStorage.setItem(key, [...document.querySelectorAll('#app > style')].map(style => style.textContent).join('\n'));
-        };
-        systemTheme.addEventListener('change', showTheme);
-        showTheme();
         addEventListener('keydown', event => {
             if ((event.ctrlKey || event.metaKey) && event.key === 'k') {
                 event.preventDefault();
-                page.invokeMethodAsync('OpenSearchAsync');
+                page.invokeMethodAsync('OpenSearch');
             }
         });
     },
 };
 
-// The loading page has the reader's colours already. The theme's own rules come later in the document, and win.
-const lastTheme = document.head.appendChild(document.createElement('style'));
-lastTheme.textContent = localStorage.getItem(`theme-${isDark()}`);
+showTheme();
 
 // Lists have thousands of times: the exact one is only written where the reader asks for it.
 addEventListener('pointerover', event => {
     const time = event.target.closest?.('time');
-    if (time) time.title = new Date(time.dateTime).toLocaleString();
+    if (time) time.title = new Date(time.dateTime).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'long' });
 });
 
 // The map marks a service wherever it runs. Not in C#, which would render every block again at each move of the pointer.

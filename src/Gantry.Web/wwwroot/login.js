@@ -22,9 +22,10 @@
 
     /** Sends a LoginRequest. Returns the ApiProblem, or nothing if the browser now has a session. */
     async function send(form, isFirstUser) {
-        const { user, password, otp, code = printedCode } = Object.fromEntries(new FormData(form));
+        const { user, password, repetition = password, otp, code = printedCode } = Object.fromEntries(new FormData(form));
+        if (repetition !== password) return { detail: 'The two passwords differ.' };
         // Users also paste the whole address.
-        const request = { user, password, otp, code: isFirstUser ? code.split('=').pop().trim() : undefined, browser: true };
+        const request = { user: user.trim(), password, otp, code: isFirstUser ? code.split('=').pop().trim() : undefined, browser: true };
         try {
             const answer = await fetch('v1/login', { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(request) });
             return answer.ok ? undefined : await answer.json();
