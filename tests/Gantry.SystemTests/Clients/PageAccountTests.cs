@@ -12,15 +12,15 @@ public sealed class PageAccountTests : PageTest
         await Browser.OpenAsync("settings");
         await Browser.FactAsync("Role", "admin");
         await Button("dark").ClickAsync();
-        await Page.WaitForFunctionAsync(
-            "() => getComputedStyle(document.documentElement).getPropertyValue('--mud-native-html-color-scheme').trim() === 'dark'"
-        );
+        await Page.WaitForFunctionAsync("() => getComputedStyle(document.documentElement).colorScheme === 'dark'");
         await Button("system").ClickAsync();
 
         await Browser.OpenAsync("settings");
         await Page.GetByLabel("Current password").FillAsync(Password);
         await Page.GetByLabel("New password").FillAsync("another horse battery");
+        await Page.GetByLabel("The same again").FillAsync("another horse battery");
         await Button("Change password").ClickAsync();
+        await ConfirmAsync();
         await LogInAsync("ana", "another horse battery");
         await Heading("Settings").WaitForAsync();
         Assert.Contains("gantry user password", Browser.Commands.Keys);
@@ -32,10 +32,10 @@ public sealed class PageAccountTests : PageTest
         await Browser.OpenAsync("settings?tab=tokens");
         await Page.GetByLabel("Purpose of the token").FillAsync("ci");
         await Button("Create a token").ClickAsync();
-        var token = await Page.Locator(".output").InnerTextAsync();
+        var token = await Page.Locator(".secret code").InnerTextAsync();
         Assert.Equal(200, await StatusAsync(token));
         await Button("Revoke ci").ClickAsync();
-        await ConfirmAsync("Revoke");
+        await ConfirmAsync();
         await Page.GetByText("it is shown only once").WaitForAsync(new() { State = WaitForSelectorState.Hidden });
         Assert.Equal(401, await StatusAsync(token));
 
@@ -47,29 +47,24 @@ public sealed class PageAccountTests : PageTest
     }
 
     [Fact]
-    public async Task Users_are_invited_created_changed_and_removed()
+    public async Task Users_are_created_changed_and_removed()
     {
         await Browser.OpenAsync("settings?tab=users");
-        await Page.GetByLabel("User name").FillAsync("gil@example.test");
-        await Page.GetByLabel("Invite by email address").CheckAsync();
-        await Button("Create").ClickAsync();
-        await Page.GetByText("invited", new() { Exact = true }).WaitForAsync();
-        await Button("Remove gil@example.test").ClickAsync();
-        await ConfirmAsync("Remove");
-        await GoneAsync(Cell("deployer"));
-        await Page.GetByLabel("Invite by email address").UncheckAsync();
         await Page.GetByLabel("User name").FillAsync("ben");
-        await Page.GetByLabel("Password").FillAsync(Password);
+        await Page.GetByLabel("New password").FillAsync(Password);
+        await Page.GetByLabel("The same again").FillAsync(Password);
         await Button("Create").ClickAsync();
+        await ConfirmAsync();
         await Cell("deployer").WaitForAsync();
         await Button("Change ben").ClickAsync();
         await Page.GetByLabel("Roles").FillAsync("deployer:shop");
         await Page.GetByLabel("Allow rules").FillAsync("cap_add=NET_ADMIN");
         Assert.Empty(await Browser.InspectAsync("change-user"));
         await Button("Save").ClickAsync();
+        await ConfirmAsync();
         await Cell("deployer:shop may deploy cap_add=NET_ADMIN").WaitForAsync();
         await Button("Remove ben").ClickAsync();
-        await ConfirmAsync("Remove");
+        await ConfirmAsync("ben");
         await GoneAsync(Cell("ben"));
         Assert.Contains("gantry user create ben --role deployer", Browser.Commands.Keys);
     }
@@ -91,21 +86,22 @@ public sealed class PageAccountTests : PageTest
         await Page.GetByRole(AriaRole.Alert).GetByText("Wrong user name or password").WaitForAsync();
         await LogInAsync("dora", Password);
         await Page.GetByText("1 stack").Or(Heading("Needs attention")).WaitForAsync();
-        foreach (var path in (string[])["nodes", "nodes/m1", "map"])
+        foreach (var (path, title) in new[] { ("nodes/m1", "Nodes"), ("map", "Map") })
         {
             await Browser.OpenAsync(path);
-            await Page.Locator("h1").Filter(new() { HasText = path.Split('/')[^1] }).WaitForAsync();
-            await Page.GetByText("You may see single stacks").WaitForAsync();
+            await Heading(title).WaitForAsync();
+            await Page.GetByText("This page needs the role viewer in the whole cluster").WaitForAsync();
         }
 
         await Browser.OpenAsync("ingress");
-        await Button("pause shop.example.com/").ClickAsync();
+        await Button("Pause shop.example.com/").ClickAsync();
+        await ConfirmAsync();
         Assert.Equal(0, await Button("Store a certificate").CountAsync());
         Assert.Equal(
             ["Stacks", "Activity", "Network", "Data", "Settings"],
             await Page.Locator(".rail-link > span:not(.badge)").AllInnerTextsAsync()
         );
-        await Button("resume shop.example.com/").ClickAsync();
+        await Button("Resume shop.example.com/").ClickAsync();
         await Cell("active").WaitForAsync();
         Assert.False(await Page.GetByText("This page is incomplete").IsVisibleAsync());
         await Page.RouteAsync("**/v1/networks?watch=true", route => route.FulfillAsync(new() { Status = 503 }));
@@ -116,8 +112,9 @@ public sealed class PageAccountTests : PageTest
         await GoneAsync(Page.GetByText("This page is incomplete"));
         await Page.GetByLabel("Current password").FillAsync("not her password");
         await Page.GetByLabel("New password").FillAsync("another horse battery");
+        await Page.GetByLabel("The same again").FillAsync("another horse battery");
         await Button("Change password").ClickAsync();
-        await Page.Locator(".mud-snackbar").GetByText("Wrong current password").WaitForAsync();
+        await Page.GetByRole(AriaRole.Alert).GetByText("Wrong current password").WaitForAsync();
 
         // Changing the user's role ends her session. A viewer sees a volume, but not its content.
         await Browser.OpenAsync("volumes");

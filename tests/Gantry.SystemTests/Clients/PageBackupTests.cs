@@ -43,11 +43,13 @@ public sealed class PageBackupTests
         await browser.CreateUserAsync();
         await browser.OpenAsync("backups");
         await ClickAsync($"Unpin {id.Trim()}");
+        await browser.ConfirmAsync();
         await ClickAsync($"Pin {id.Trim()}");
         await ClickAsync($"Restore {id.Trim()}");
         Assert.Empty(await browser.InspectAsync("restore"));
-        await ClickAsync("Review");
         await ClickAsync("Restore");
+        await browser.ConfirmAsync();
+        await browser.OutcomeAsync("Restore");
         await WaitForAsync("gantry exec shop_db grep -x first /data/order");
 
         await WaitForAsync("gantry volume ls | grep -F '(standby'");
@@ -57,14 +59,13 @@ public sealed class PageBackupTests
         await ClickAsync("Fail over shop_data");
         await browser.Page.GetByText("may still be writing").WaitForAsync();
         Assert.Empty(await browser.InspectAsync("failover"));
-        await ClickAsync("Fail over");
+        await browser.ConfirmAsync("shop_data");
         await WaitForAsync("gantry exec shop_db test -s /data/order");
 
         await server.RunScriptAsync("gantry exec shop_db touch /data/PG_VERSION", Ct);
         await browser.OpenAsync("stacks/shop");
-        await ClickAsync("One replica of db more");
-        await browser.Page.GetByLabel("Type shop_data to confirm").FillAsync("shop_data");
-        await ClickAsync("Accept the danger");
+        await ClickAsync("Scale shop_db to 2");
+        await browser.ConfirmAsync("shop_data");
         await WaitForAsync("gantry events | grep danger_accepted");
 
         Task ClickAsync(string button) =>

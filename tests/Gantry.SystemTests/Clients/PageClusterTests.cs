@@ -19,13 +19,14 @@ public sealed class PageClusterTests : PageTest
         await Button("Copy").ClickAsync();
         await Button("Copied").WaitForAsync();
         await Browser.OpenAsync("nodes/m1");
-        await Page.GetByLabel("New label").FillAsync("zone=east");
+        await Page.GetByLabel("Key").FillAsync(" zone ");
+        await Page.GetByLabel("Value").FillAsync("east");
         await Button("Add label").ClickAsync();
         await Button("Remove label zone").ClickAsync();
         await GoneAsync(Button("Remove label zone"));
-        await Button("Cordon").ClickAsync();
+        await Button("Cordon m1").ClickAsync();
         await State("paused").WaitForAsync();
-        await Button("Uncordon").ClickAsync();
+        await Button("Uncordon m1").ClickAsync();
         await State("ready").WaitForAsync();
         Assert.Contains("gantry node update --label-rm zone m1", Browser.Commands.Keys);
     }
@@ -35,8 +36,9 @@ public sealed class PageClusterTests : PageTest
     {
         await DeployShopAsync();
         await Browser.OpenAsync("ingress");
-        await Button("pause shop.example.com/").ClickAsync();
-        await Button("resume shop.example.com/").ClickAsync();
+        await Button("Pause shop.example.com/").ClickAsync();
+        await ConfirmAsync();
+        await Button("Resume shop.example.com/").ClickAsync();
         await Cell("active").WaitForAsync();
         var (certificate, key) = SecureClient.SelfSigned("shop.example.com");
         await Button("Store a certificate").ClickAsync();
@@ -47,11 +49,12 @@ public sealed class PageClusterTests : PageTest
         await Button("Save").ClickAsync();
         await Cell("valid").WaitForAsync();
         await Button("Inspect bought").ClickAsync();
-        await Page.Locator(".output:focus")
+        await Page.Locator("dialog .output")
             .Filter(new() { HasText = "shop.example.com", HasNotText = "PRIVATE KEY" })
             .WaitForAsync();
+        await Page.Keyboard.PressAsync("Escape");
         await Button("Remove bought").ClickAsync();
-        await ConfirmAsync("Remove");
+        await ConfirmAsync("bought");
         await GoneAsync(Cell("valid"));
         Assert.Contains("gantry certificate rm bought", Browser.Commands.Keys);
     }
@@ -66,6 +69,7 @@ public sealed class PageClusterTests : PageTest
         await Page.GetByLabel("Name", new() { Exact = true }).FillAsync("backend");
         await Button("Create").ClickAsync();
         await Button("Remove backend").ClickAsync();
+        await ConfirmAsync();
         await GoneAsync(Button("Remove backend"));
 
         await Browser.OpenAsync("volumes");
@@ -90,7 +94,7 @@ public sealed class PageClusterTests : PageTest
         await Button("Save route").ClickAsync();
         await Browser.RowAsync("alone.test/api", "internal");
         await Button("Remove alone.test/api").ClickAsync();
-        await ConfirmAsync("Remove");
+        await ConfirmAsync();
         await GoneAsync(Button("Remove alone.test/api"));
     }
 
@@ -109,7 +113,7 @@ public sealed class PageClusterTests : PageTest
         ).ExpectSuccess();
         await Browser.RowAsync(Image, "registry");
         await Button($"Remove {Image}").ClickAsync();
-        await ConfirmAsync("Remove image");
+        await ConfirmAsync("shop/web");
         await GoneAsync(Button($"Remove {Image}"));
     }
 
@@ -123,10 +127,12 @@ public sealed class PageClusterTests : PageTest
         await Browser.OpenAsync("provisioning");
         await Browser.RowAsync("outside", "--shared-dir");
         await Button("Repair outside").ClickAsync();
+        await ConfirmAsync();
         await Button("Retry operation 2").ClickAsync();
-        await Page.GetByText("Operation 2 is queued again.").WaitForAsync();
+        await ConfirmAsync();
+        await Browser.OutcomeAsync("Retry operation 2", "failed");
         await Button("Remove outside").ClickAsync();
-        await ConfirmAsync("Remove", "outside");
+        await ConfirmAsync();
         await GoneAsync(Button("Remove outside"));
     }
 
@@ -141,11 +147,12 @@ public sealed class PageClusterTests : PageTest
         await Page.GetByText("whsec_").WaitForAsync();
         await Button("Test ops").ClickAsync();
         await Browser.RowAsync("ops", "Cannot send to 127.0.0.1:1");
-        await Button("Silence all for an hour").ClickAsync();
+        await Button("New silence").ClickAsync();
+        await Button("Silence").ClickAsync();
         await Button("End the silence of all").ClickAsync();
         await GoneAsync(Button("End the silence of all"));
         await Button("Remove ops").ClickAsync();
-        await ConfirmAsync("Remove");
+        await ConfirmAsync();
         await GoneAsync(Button("Remove ops"));
 
         await Browser.OpenAsync("audit");

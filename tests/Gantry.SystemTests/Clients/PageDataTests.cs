@@ -8,35 +8,34 @@ public sealed class PageDataTests : PageTest
     [Fact]
     public async Task A_config_is_changed_rolled_back_and_removed()
     {
-        // Input entered for a secret is not saved as a config.
         await Browser.OpenAsync("secrets");
-        await Button("New secret").ClickAsync();
         await Page.GetByRole(AriaRole.Link, new() { Name = "configs", Exact = true }).ClickAsync();
-        await GoneAsync(Button("Save"));
 
         await Button("New config").ClickAsync();
         await Page.GetByLabel("Name", new() { Exact = true }).FillAsync("motd");
         await SaveAsync("first");
         await Button("Change motd").ClickAsync();
-        Assert.Equal("first", await Page.GetByLabel("Value").InputValueAsync());
+        await Assertions
+            .Expect(Page.GetByRole(AriaRole.Textbox, new() { Name = "Value" }))
+            .ToHaveValueAsync("first", new() { Timeout = 60_000 });
         Assert.Empty(await Browser.InspectAsync("change-config"));
         await SaveAsync("second");
         await Cell("2").WaitForAsync();
         await Button("motd").ClickAsync();
         await Heading("Versions of motd").And(Page.Locator(":focus")).WaitForAsync();
-        await Button("Use again").ClickAsync();
+        await Button("Use again: version 1 of motd").ClickAsync();
         await Page.GetByText("restored from version 1").WaitForAsync();
 
         await Button("Remove motd").ClickAsync();
         Assert.True(await Dialog.GetByRole(AriaRole.Button, new() { Name = "Remove" }).IsDisabledAsync());
-        await ConfirmAsync("Remove", input: "motd");
+        await ConfirmAsync("motd");
         await Page.GetByText("No config yet").WaitForAsync();
         await GoneAsync(Heading("Versions of motd"));
         Assert.Contains("gantry config set motd FILE", Browser.Commands.Keys);
 
         async Task SaveAsync(string value)
         {
-            await Page.GetByLabel("Value").FillAsync(value);
+            await Page.GetByRole(AriaRole.Textbox, new() { Name = "Value" }).FillAsync(value);
             await Button("Save").ClickAsync();
             await GoneAsync(Button("Save"));
         }
@@ -55,7 +54,6 @@ public sealed class PageDataTests : PageTest
         await GoneAsync(Cell("none yet").Nth(1));
         Assert.Empty(await Browser.InspectAsync("recovery-key"));
         await Browser.OpenAsync("");
-        await Page.GetByText("Last good backup").Locator("time").WaitForAsync();
         await Page.GetByText("Data without a backup").WaitForAsync();
     }
 
@@ -71,23 +69,22 @@ public sealed class PageDataTests : PageTest
 
         await Browser.OpenAsync("stacks/shop");
         var requested = await Page.RunAndWaitForResponseAsync(
-            () => Button("Get newest images").ClickAsync(),
+            () => Button("Get newest images for shop").ClickAsync(),
             "**/v1/stacks/shop/redeploy"
         );
         Assert.True(requested.Ok);
-        await Button("One replica of web less").ClickAsync();
-        await Dialog.GetByText("Stop the last replica of shop_web?").WaitForAsync();
-        await ConfirmAsync("Cancel");
+        await Button("Scale shop_web to 0").ClickAsync();
+        await Dialog.GetByText("Scale shop_web to 0?").WaitForAsync();
+        await Page.Keyboard.PressAsync("Escape");
         await Page.GetByRole(AriaRole.Link, new() { Name = "settings", Exact = true }).ClickAsync();
-        await Button("Stop").ClickAsync();
-        await ConfirmAsync("Stop");
+        await Button("Stop shop").ClickAsync();
+        await ConfirmAsync();
         await State("stopped").WaitForAsync();
-        await Button("Start").ClickAsync();
+        await Button("Start shop").ClickAsync();
         await State("running").WaitForAsync();
-        await Button("Remove").ClickAsync();
-        await Dialog.GetByText("2 tasks will be stopped").WaitForAsync();
-        await Dialog.GetByText("Its volumes and their data are not removed: shop_data.").WaitForAsync();
-        await ConfirmAsync("Remove");
+        await Button("Remove shop").ClickAsync();
+        await Dialog.GetByText("shop_data").First.WaitForAsync();
+        await ConfirmAsync("shop");
         await Page.GetByText("There is no stack of this name").WaitForAsync();
 
         await Browser.OpenAsync("volumes");
@@ -98,7 +95,7 @@ public sealed class PageDataTests : PageTest
         Assert.Equal("shop_data.tar", download.SuggestedFilename);
         Assert.True(new FileInfo(await download.PathAsync()).Length > 3_000_000);
         await Button("Remove shop_data").ClickAsync();
-        await ConfirmAsync("Remove volume and data", input: "shop_data");
+        await ConfirmAsync("shop_data");
         await Page.GetByText("No volume yet").WaitForAsync();
         Assert.Empty(await Server.Cluster.GetContainersAsync(Ct));
     }

@@ -16,8 +16,8 @@ public sealed class PageReleaseTests : PageTest
             await Server.Api.DeployAsync("shop", Shop.Replace("v1", "v2", StringComparison.Ordinal), Ct)
         ).DeploymentId;
         await Browser.OpenAsync($"deployments/{deployment}");
-        await Button("Promote").WaitForAsync();
-        Assert.Equal(0, await Button("Resume").CountAsync());
+        await Button("Promote the release of shop").WaitForAsync();
+        Assert.Equal(0, await Button("Resume the release of shop").CountAsync());
 
         // The phases of a task are shown only until its deployment ends, and this one waits.
         await Page.Locator(".task-line")
@@ -26,13 +26,14 @@ public sealed class PageReleaseTests : PageTest
             .GetByText("healthy")
             .First.WaitForAsync();
         Assert.Empty(await Browser.InspectAsync("rollout"));
-        await Button("Promote").ClickAsync();
-        await Page.GetByText("canary at 100 %, continues after 600 s").WaitForAsync();
-        await Button("Promote").WaitForAsync();
-        await Button("Pause").ClickAsync();
-        await Button("Resume").ClickAsync();
-        await Button("Pause").WaitForAsync();
+        await Button("Promote the release of shop").ClickAsync();
+        await Page.Locator("main").GetByText("canary at 100 %, continues after 600 s").WaitForAsync();
+        await Button("Promote the release of shop").WaitForAsync();
+        await Button("Pause the release of shop").ClickAsync();
+        await Button("Resume the release of shop").ClickAsync();
+        await Button("Pause the release of shop").WaitForAsync();
         await Button("Abort and roll back").ClickAsync();
+        await ConfirmAsync();
         await State("failed").WaitForAsync();
         await Page.GetByText("ana aborted the update").First.WaitForAsync();
         await Page.GetByText("Tasks when it finished").WaitForAsync();
@@ -49,29 +50,29 @@ public sealed class PageReleaseTests : PageTest
         await Browser.OpenAsync("stacks/shop?tab=history");
         await Revision(2).GetByRole(AriaRole.Button, new() { Name = "What changed" }).ClickAsync();
         await Page.GetByText("service db: environment: ~VERSION").WaitForAsync();
-        await Revision(1).GetByRole(AriaRole.Button, new() { Name = "Roll back to this" }).ClickAsync();
-        await ConfirmAsync("Deploy");
+        await Revision(1).GetByText("Roll back to this").ClickAsync();
+        await ConfirmAsync();
         await Revision(3).GetByText("current").WaitForAsync();
 
         await Browser.OpenAsync("deploy/shop");
         var file = Page.GetByLabel("Compose file");
         await Page.GetByText("Nothing: this is what runs already.").WaitForAsync();
         await file.FillAsync(Shop.Replace("v1", "v3", StringComparison.Ordinal));
-        await Button("Deploy 1 change").WaitForAsync();
+        await Browser.DeployButton(1).WaitForAsync();
         await Button("Reset to what is deployed").ClickAsync();
         await Page.GetByText("Nothing: this is what runs already.").WaitForAsync();
         Assert.Equal(Shop, await file.InputValueAsync());
         var saved = await Page.RunAndWaitForDownloadAsync(() => Button("Save as file").ClickAsync());
         Assert.Equal(Shop, await File.ReadAllTextAsync(await saved.PathAsync(), Ct));
         await file.FillAsync(Shop.Replace("0 3 * * *", "0 4 * * *", StringComparison.Ordinal));
-        await Button("Deploy 1 change").ClickAsync();
-        await Button("Roll back").ClickAsync();
-        await ConfirmAsync("Deploy");
+        await Browser.DeployButton(1).ClickAsync();
+        await Button("Roll back shop").ClickAsync();
+        await ConfirmAsync();
         await Browser.OpenAsync("stacks/shop?tab=history");
         await Revision(5).GetByText("current").WaitForAsync();
-        await Revision(3).GetByRole(AriaRole.Button, new() { Name = "Roll back and run its jobs" }).ClickAsync();
+        await Revision(3).GetByText("Roll back and run its jobs").ClickAsync();
         await Page.RunAndWaitForRequestAsync(
-            () => ConfirmAsync("Deploy"),
+            () => ConfirmAsync(),
             request => request.Url.EndsWith("runJobs=true", StringComparison.Ordinal)
         );
         await Revision(6).GetByText("current").WaitForAsync();
@@ -109,19 +110,16 @@ public sealed class PageReleaseTests : PageTest
         await Server.Api.DeployAsync("crashing", Working.Replace("100000", "no-number", StringComparison.Ordinal), Ct);
 
         await Browser.OpenAsync("");
-        var reason = Page.Locator(".problems li").Filter(new() { HasText = "crashing / app" });
-        await reason.GetByText("The task was restarted").WaitForAsync();
-        Assert.Equal(
-            ["crashing / app", "Explain", "Logs"],
-            await reason.GetByRole(AriaRole.Link).AllTextContentsAsync()
-        );
+        var reason = Page.Locator(".problems li").Filter(new() { HasText = "service crashing_app" });
+        await reason.GetByText("code 1").WaitForAsync();
+        Assert.Equal(["service crashing_app", "Logs"], await reason.GetByRole(AriaRole.Link).AllTextContentsAsync());
         await Browser.OpenAsync("services/crashing_app");
         await Page.Locator("td[data-label=Restarts]")
             .Filter(new() { HasTextRegex = new("^[1-9]") })
             .First.WaitForAsync();
         await Browser.OpenAsync("");
-        await Button("Roll back").ClickAsync();
-        await ConfirmAsync("Deploy");
+        await Button("Roll crashing back").ClickAsync();
+        await ConfirmAsync();
 
         await Server.WaitUntilAsync(
             token => Server.IsInServiceAsync("crashing", token),

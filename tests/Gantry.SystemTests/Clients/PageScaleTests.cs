@@ -76,7 +76,7 @@ public sealed class PageScaleTests
         await rest.And(page.Locator("[data-same]")).WaitForAsync();
 
         await browser.OpenAsync("");
-        await page.GetByText("And 6 more").WaitForAsync();
+        await page.GetByText("Show 6 more").WaitForAsync();
         await browser.OpenAsync("logs");
         await page.GetByLabel("Service", new() { Exact = true }).SelectOptionAsync("wide_s7");
         await page.WaitForURLAsync("**/logs?service=wide_s7");
@@ -91,7 +91,6 @@ public sealed class PageScaleTests
         await page.ReloadAsync();
         await page.Locator("select").WaitForAsync();
         await browser.OpenAsync("stacks/wide?tab=events");
-        await page.Locator("summary").ClickAsync();
         await page.GetByText("deployed revision 1 of stack wide").WaitForAsync();
 
         // A finished deployment has recorded only its first tasks.

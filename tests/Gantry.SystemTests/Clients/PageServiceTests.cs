@@ -13,12 +13,12 @@ public sealed class PageServiceTests : PageTest
         await DeployShopAsync();
         await Browser.OpenAsync("jobs?job=shop_report");
         await Button("Run now: shop_report").ClickAsync();
-        await Button("Cancel").ClickAsync();
-        await ConfirmAsync("Cancel the run");
+        await Button("Cancel run 1 of shop_report").ClickAsync();
+        await ConfirmAsync();
         await Page.GetByText("Cancelled by ana").First.WaitForAsync();
-        await Button("suspend shop_report").ClickAsync();
+        await Button("Suspend shop_report").ClickAsync();
         await Cell("suspended").WaitForAsync();
-        await Button("resume shop_report").ClickAsync();
+        await Button("Resume shop_report").ClickAsync();
         await GoneAsync(Cell("suspended"));
     }
 
@@ -64,26 +64,27 @@ public sealed class PageServiceTests : PageTest
         // The page of a task shows how it ended, even after the task was replaced.
         await Browser.OpenAsync("services/shop_web");
         var task = await Page.GetByRole(AriaRole.Link, new() { Name = "shop_web.1" }).GetAttributeAsync("href");
-        await Button("Restart").ClickAsync();
+        await Button("Restart shop_web").ClickAsync();
         await Browser.OpenAsync(task ?? "");
         await State("shutdown").WaitForAsync();
 
         await Browser.OpenAsync("services/shop_web?tab=settings");
         await Page.GetByLabel("New image").FillAsync("127.0.0.1:1/nobody-listens:1");
         await Button("Update image").ClickAsync();
+        await ConfirmAsync();
         await Heading("Changed since the deploy").WaitForAsync();
         await Browser.OpenAsync("services/shop_web");
         await Heading("Why shop_web is").WaitForAsync();
         await Page.GetByText("could not pull image").First.WaitForAsync();
-        await Button("Roll back").ClickAsync();
-        await ConfirmAsync("Deploy");
+        await Button("Roll back shop_web").ClickAsync();
+        await ConfirmAsync();
         await State("running").WaitForAsync();
 
         await Browser.OpenAsync("services/shop_db");
         await Page.GetByRole(AriaRole.Link, new() { Name = "shop_db.1" }).First.ClickAsync();
         await Heading("Why shop_db.1 is running").WaitForAsync();
-        await Button("Stop").ClickAsync();
-        await ConfirmAsync("Stop");
+        await Button("Stop shop_db.1").ClickAsync();
+        await ConfirmAsync();
         await State("shutdown").WaitForAsync();
     }
 }

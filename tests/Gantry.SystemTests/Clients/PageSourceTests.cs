@@ -36,9 +36,9 @@ public sealed class PageSourceTests
         await browser.CreateUserAsync();
 
         await FillInRepositoryAsync(browser, cluster, ssh, folder);
-        await ClickAsync("Show the plan");
         await ClickAsync("Deploy and follow");
-        await page.GetByText("succeeded").First.WaitForAsync();
+        await browser.ConfirmAsync();
+        await browser.OutcomeAsync("Deploy shop");
 
         await cluster.Server.RunScriptAsync("gantry source sync shop --data-files ./app/uploads", Ct);
         await browser.OpenAsync("stacks/shop?tab=settings");
@@ -48,7 +48,7 @@ public sealed class PageSourceTests
         await browser.OpenAsync("stacks/shop?tab=domains");
         await page.GetByLabel("Domain", new() { Exact = true }).FillAsync("shop.example.com");
         await page.GetByLabel("Port in the container").FillAsync("8080");
-        await ClickAsync("Review");
+        await ClickAsync("Add domain");
         await page.GetByText("Commit these lines there").WaitForAsync();
         var patch = await page.RunAndWaitForDownloadAsync(() => ClickAsync("Save as patch"));
         await patch.SaveAsAsync($"{folder}/shop.patch");
@@ -63,7 +63,7 @@ public sealed class PageSourceTests
         await page.GetByLabel("Command", new() { Exact = true }).FillAsync("sh -c 'cat /app/greeting'");
         await ClickAsync("Run");
         await page.Locator(".log-text").GetByText("Hello from git").WaitForAsync();
-        await page.GetByText("succeeded").WaitForAsync();
+        await page.Locator("main").GetByText("succeeded").WaitForAsync();
         Assert.Empty(await browser.InspectAsync("run-command"));
         Assert.Empty(browser.Errors);
 
@@ -88,10 +88,13 @@ public sealed class PageSourceTests
         await browser.CreateUserAsync();
 
         await FillInRepositoryAsync(browser, cluster, ssh, folder);
-        await ClickAsync("Show the plan");
-        await page.GetByText("runs code on that node").WaitForAsync();
-        await ClickAsync("Allow builds");
         await ClickAsync("Deploy and follow");
+        await browser.Question.GetByText("not done").WaitForAsync();
+        await browser.ConfirmAsync();
+        await browser.Question.GetByText("runs code on that node").WaitForAsync();
+        await browser.ConfirmAsync();
+        await browser.Question.GetByText("Deploy shop from").WaitForAsync();
+        await browser.ConfirmAsync();
         await page.Locator(".log-text").GetByText("halfway").Last.WaitForAsync();
         Assert.Empty(await browser.InspectAsync("build"));
         await page.GetByText("1 of 1 tasks in service").WaitForAsync();
@@ -99,9 +102,9 @@ public sealed class PageSourceTests
         await browser.OpenAsync("stacks/shop?tab=settings");
         await page.GetByLabel("Branches with a preview").FillAsync("feature/*");
         await page.GetByLabel("Domain of the previews").FillAsync("preview.test");
-        await ClickAsync("Turn on");
+        await ClickAsync("Save");
         await page.GetByText("deleted with its volumes").WaitForAsync();
-        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Save" }).ClickAsync();
+        await browser.ConfirmAsync();
         await page.GetByText("Turn off").WaitForAsync();
         await cluster.Server.RunScriptAsync(
             $"git -C {folder} branch feature/cart; gantry source update shop --interval 5s",

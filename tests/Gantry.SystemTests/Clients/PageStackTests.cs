@@ -44,27 +44,16 @@ public sealed class PageStackTests : PageTest
         Assert.Empty(await Browser.InspectAsync("calm-home"));
         await Page.GetByText("1 volume has none").ClickAsync();
         await Page.Locator("td[data-label=Size]").Filter(new() { HasTextRegex = new(@"^\d") }).First.WaitForAsync();
-        await Button("Back up now").ClickAsync();
+        await Button("Back up now: shop").ClickAsync();
         await Page.GetByRole(AriaRole.Button, new() { NameRegex = new("^Restore ") }).ClickAsync();
         await Server.RunScriptAsync("gantry exec shop_db sh -c 'echo second > /data/order'", Ct);
         await Page.GetByText("The backups are on the same machine as the data").WaitForAsync();
         Assert.Empty(await Browser.InspectAsync("calm-data"));
-        await Page.GetByRole(AriaRole.Button, new() { Name = "Review" }).First.ClickAsync();
-        await ConfirmAsync("Restore");
+        await Page.GetByRole(AriaRole.Dialog).Locator(".primary").ClickAsync();
+        await ConfirmAsync();
 
         await Browser.RowAsync("Restore", "succeeded");
         await WaitForOutputAsync("first\n", "shop_db", "cat", "/data/order");
-    }
-
-    [Fact]
-    public async Task The_stacks_are_listed_while_the_application_loads()
-    {
-        await Server.DeployAndWaitAsync("shop", Orders, Ct);
-        await Page.RouteAsync("**/blazor.webassembly.js", _ => { });
-
-        await Page.ReloadAsync();
-
-        await Browser.RowAsync("shop", "running");
     }
 
     [Fact]
@@ -120,7 +109,7 @@ public sealed class PageStackTests : PageTest
         await Page.GetByRole(AriaRole.Link, new() { Name = "Shell in db" }).ClickAsync();
         await Page.GetByText("Connected").WaitForAsync();
         await Page.GoBackAsync();
-        await Button("Restart db").ClickAsync();
+        await Button("Restart shop_db").ClickAsync();
         await OpenTabAsync("releases");
 
         await Page.GetByRole(AriaRole.Link, new() { Name = "Restart shop_db" }).WaitForAsync();
@@ -135,35 +124,37 @@ public sealed class PageStackTests : PageTest
 
         await OpenTabAsync("domains");
         await Page.GetByLabel("Domain", new() { Exact = true }).FillAsync("not a name");
-        await Button("Review").ClickAsync();
+        await Page.GetByLabel("Port in the container").FillAsync("8080");
+        await Button("Add domain").ClickAsync();
         await Page.GetByRole(AriaRole.Alert).GetByText("must be a host name").WaitForAsync();
         await Page.GetByLabel("Domain", new() { Exact = true }).FillAsync("https://shop.example.com/");
-        await Page.GetByLabel("Port in the container").FillAsync("8080");
         await Page.GetByLabel("HTTPS").SelectOptionAsync("internal");
-        await Button("Review").ClickAsync();
+        await Button("Add domain").ClickAsync();
         await Dialog.Locator(".added").GetByText("{host: shop.example.com, port: 8080, tls: internal}").WaitForAsync();
         Assert.Empty(await Browser.InspectAsync("review-domain"));
-        await ConfirmAsync("Deploy");
+        await ConfirmAsync();
         await Browser.RowAsync("https://shop.example.com", "web", "points here", "internal");
         Assert.Empty(await Browser.InspectAsync("calm-domains"));
 
         await OpenTabAsync("variables");
         await Page.GetByLabel("Name of the secret").FillAsync("API_KEY");
         await Page.GetByLabel("Value of the secret").FillAsync("first");
-        await Button("Review").ClickAsync();
-        await Dialog.GetByText("gets new containers").WaitForAsync();
-        await ConfirmAsync("Deploy");
+        await Button("Give secret").ClickAsync();
+        await Dialog.Locator(".plan").GetByText("gets new containers").WaitForAsync();
+        await ConfirmAsync();
         await WaitForOutputAsync("first\n", "shop_web", "cat", "/tmp/index.html");
         await Button("Change API_KEY").ClickAsync();
-        await Page.GetByLabel("New value of API_KEY").FillAsync("second");
+        await Page.Locator("dialog textarea").FillAsync("second");
         Assert.Empty(await Browser.InspectAsync("calm-secrets"));
-        await Button("Save and restart its services").ClickAsync();
+        await Button("Save").ClickAsync();
+        await ConfirmAsync();
+        await Browser.OutcomeAsync("Save shop_API_KEY");
         await WaitForOutputAsync("second\n", "shop_web", "cat", "/tmp/index.html");
 
         await OpenTabAsync("data");
         await Page.GetByLabel("When").SelectOptionAsync("@hourly");
-        await Button("Review").ClickAsync();
-        await ConfirmAsync("Deploy");
+        await Button("Change schedule").ClickAsync();
+        await ConfirmAsync();
         await Page.GetByText("db: Every hour").WaitForAsync();
 
         await OpenTabAsync("settings");
@@ -205,7 +196,7 @@ public sealed class PageStackTests : PageTest
         await Page.GetByLabel("Value of notes_api_key").FillAsync("key");
         Assert.Empty(await Browser.InspectAsync("editor-secret"));
         await Button("Save").ClickAsync();
-        await Button("Deploy 1 change").ClickAsync();
+        await Browser.DeployButton(1).ClickAsync();
 
         await WaitForOutputAsync("home key-tls\n", "notes_web", "cat", "/tmp/seen");
     }
@@ -222,9 +213,9 @@ public sealed class PageStackTests : PageTest
         await Page.GetByLabel("Domain", new() { Exact = true }).FillAsync("https://Shop.example.com/login");
         await Page.GetByLabel("Port in the container").FillAsync("8088");
         await Page.GetByLabel("HTTPS").SelectOptionAsync("off");
-        await Button("Review").ClickAsync();
+        await Button("Add domain").ClickAsync();
         await Dialog.GetByText("A route needs the port in the container: 8000").WaitForAsync();
-        await ConfirmAsync("Deploy");
+        await ConfirmAsync();
 
         await Page.GetByRole(AriaRole.Status).GetByText("It listens on port 8000").WaitForAsync();
         await OpenTabAsync("releases");
@@ -233,10 +224,10 @@ public sealed class PageStackTests : PageTest
         await OpenTabAsync("variables");
         await Page.GetByLabel("Name of the secret").FillAsync("API_KEY");
         await Page.GetByLabel("Value of the secret").FillAsync("first");
-        await Button("Review").ClickAsync();
-        await Dialog.GetByText("This change is deployed together with that release").WaitForAsync();
+        await Button("Give secret").ClickAsync();
+        await Dialog.GetByText("This change is deployed together with it").WaitForAsync();
         await Browser.OpenAsync("");
-        await Browser.RowAsync("shop", "waits for web");
+        await Browser.RowAsync("shop", "revision 2 by ana, deploying");
     }
 
     [Fact]
@@ -248,17 +239,17 @@ public sealed class PageStackTests : PageTest
         await Page.GetByText("Paste a .env file").ClickAsync();
         await Page.GetByLabel("Lines of NAME=value").FillAsync("MODE=test\nOTHER='a b'");
         await Button("Import").ClickAsync();
-        await Dialog.GetByText("gets new containers").WaitForAsync();
-        await ConfirmAsync("Deploy");
+        await Dialog.Locator(".plan").GetByText("gets new containers").WaitForAsync();
+        await ConfirmAsync();
         await Button("Show OTHER").ClickAsync();
         await Page.GetByText("a b", new() { Exact = true }).WaitForAsync();
 
         await Browser.OpenAsync("");
-        await Page.GetByRole(AriaRole.Link, new() { Name = "Explain" }).ClickAsync();
+        await Page.Locator(".problems").GetByText("service shop_web").First.ClickAsync();
         await Page.GetByText("MODE must be live").First.WaitForAsync();
         await Browser.OpenAsync("stacks/shop?tab=releases");
         await Button("Roll back to this").ClickAsync();
-        await ConfirmAsync("Deploy");
+        await ConfirmAsync();
 
         await Page.GetByText("Rollback to revision 1").WaitForAsync();
         await State("running").WaitForAsync();
@@ -278,9 +269,11 @@ public sealed class PageStackTests : PageTest
         await Page.GetByText("it is shown only once").WaitForAsync();
         Assert.Contains("deployer:shop", await Server.RunScriptAsync("gantry token ls", Ct), StringComparison.Ordinal);
         await Page.GetByLabel("User name").FillAsync("ben");
-        await Page.GetByLabel("Password").FillAsync(Password);
+        await Page.GetByLabel("New password").FillAsync(Password);
+        await Page.GetByLabel("The same again").FillAsync(Password);
         await Button("Create").ClickAsync();
-        await Page.GetByText("Created user ben.").WaitForAsync();
+        await ConfirmAsync();
+        await Browser.OutcomeAsync("Create user ben");
 
         await Button("Log out").ClickAsync();
         await Heading("Log in to Gantry").WaitForAsync();
@@ -299,8 +292,8 @@ public sealed class PageStackTests : PageTest
         await Page.GetByLabel("Name of the secret").FillAsync("key");
         await Page.GetByLabel("Value of the secret").FillAsync("his");
         await Page.GetByLabel("The service gets it as").SelectOptionAsync("file");
-        await Button("Review").ClickAsync();
-        await ConfirmAsync("Deploy");
+        await Button("Give secret").ClickAsync();
+        await ConfirmAsync();
         await WaitForOutputAsync("his", "shop_db", "cat", "/run/secrets/key");
     }
 
@@ -335,7 +328,7 @@ public sealed class PageStackTests : PageTest
         await Page.GetByRole(AriaRole.Link, new() { Name = "Deploy a stack" }).ClickAsync();
         await Page.GetByLabel("Compose file").FillAsync(Pasted);
         await Page.GetByLabel("Name of the stack").FillAsync("shop");
-        await Button("Deploy 2 changes").ClickAsync();
+        await Browser.DeployButton(2).ClickAsync();
         await State("succeeded").WaitForAsync();
         await Browser.OpenAsync("stacks/shop");
     }

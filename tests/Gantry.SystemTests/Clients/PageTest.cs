@@ -45,7 +45,7 @@ public abstract class PageTest : IAsyncLifetime
 
     protected IPage Page => Browser.Page;
 
-    protected ILocator Dialog => Page.GetByRole(AriaRole.Dialog);
+    protected ILocator Dialog => Browser.Question;
 
     public async ValueTask InitializeAsync()
     {
@@ -79,7 +79,8 @@ public abstract class PageTest : IAsyncLifetime
         await Button("Log in").ClickAsync();
     }
 
-    protected ILocator Button(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+    protected ILocator Button(string name) =>
+        Page.Locator("main, .top").GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
 
     protected ILocator Heading(string name) => Page.GetByRole(AriaRole.Heading, new() { Name = name });
 
@@ -89,11 +90,6 @@ public abstract class PageTest : IAsyncLifetime
 
     protected static Task GoneAsync(ILocator part) => part.WaitForAsync(new() { State = WaitForSelectorState.Hidden });
 
-    /// <param name="input">The confirmation text that is required before data is deleted.</param>
-    protected async Task ConfirmAsync(string verb, string? input = null)
-    {
-        if (input is not null)
-            await Dialog.GetByRole(AriaRole.Textbox).FillAsync(input);
-        await Dialog.GetByRole(AriaRole.Button, new() { Name = verb, Exact = true }).ClickAsync();
-    }
+    /// <inheritdoc cref="PageBrowser.ConfirmAsync"/>
+    protected Task ConfirmAsync(string? name = null) => Browser.ConfirmAsync(name);
 }

@@ -53,6 +53,7 @@ public sealed class PageTests
         "secrets?tab=configs",
         "images",
         "events",
+        "activity",
         "notifications",
         "monitoring",
         "audit",
@@ -85,7 +86,7 @@ public sealed class PageTests
         await browser.OpenAsync("secrets");
         await Button("New secret").ClickAsync();
         await page.GetByLabel("Name", new() { Exact = true }).FillAsync("api_key");
-        await page.GetByLabel("Value").FillAsync("first");
+        await page.GetByRole(AriaRole.Textbox, new() { Name = "Value" }).FillAsync("first");
         await Button("Save").ClickAsync();
         await page.GetByRole(AriaRole.Cell, new() { Name = "api_key", Exact = true }).WaitForAsync();
         await browser.OpenAsync("deploy");
@@ -95,12 +96,12 @@ public sealed class PageTests
         await page.Locator(".code-numbers .code-bad").WaitForAsync();
         await page.Locator(".yaml_key").GetByText("prots", new() { Exact = true }).WaitForAsync();
         await browser.SaveScreenshotAsync("mistake");
-        Assert.True(await Button("Deploy").IsDisabledAsync());
+        Assert.True(await Button("Deploy shop").IsDisabledAsync());
         await page.GetByLabel("Compose file").FillAsync(Shop);
         await page.Locator(".plan-create")
             .Filter(new() { HasTextRegex = new(@"web is created\s*\(tasks: [0-9] on m[0-9]") })
             .WaitForAsync();
-        await Button("Deploy 4 changes").ClickAsync();
+        await browser.DeployButton(4).ClickAsync();
         await Heading("shop revision 1").WaitForAsync();
         await State("succeeded").WaitForAsync();
         await Heading("Tasks when it finished").WaitForAsync();
@@ -113,21 +114,20 @@ public sealed class PageTests
         await page.GetByLabel("Name of the new file").FillAsync("compose.override.yaml");
         await page.Keyboard.PressAsync("Enter");
         await page.GetByLabel("Compose file").FillAsync("services: {web: {deploy: {replicas: 7}}}");
-        await Button("Deploy 1 change").WaitForAsync();
+        await browser.DeployButton(1).WaitForAsync();
         await page.Locator(".plan li").Filter(new() { HasText = "3 → 7" }).WaitForAsync();
         await browser.SaveScreenshotAsync("second-file");
         await Button("Remove compose.override.yaml").ClickAsync();
         await page.GetByText("Nothing: this is what runs already.").WaitForAsync();
         await page.GetByLabel("Compose file")
             .FillAsync(Shop.Replace("while :", "echo 'DB_URL is not set'; exit 3; while :", StringComparison.Ordinal));
-        await Button("Deploy 1 change").ClickAsync();
+        await browser.DeployButton(1).ClickAsync();
         await State("failed").First.WaitForAsync();
         await page.GetByText("DB_URL is not set").First.WaitForAsync();
         problems.AddRange(await browser.InspectAsync("rolled-back"));
         await browser.OpenAsync("");
-        var reason = page.Locator(".problems li").Filter(new() { HasText = "deployment of shop" });
+        var reason = page.Locator(".problems li").Filter(new() { HasText = "service shop_web" });
         await reason.GetByText("Exited with code 3").WaitForAsync();
-        await reason.GetByRole(AriaRole.Link, new() { Name = "Show" }).WaitForAsync();
         await browser.RowAsync("shop", "http://shop.example.com", "revision 2 by ana, failed");
         await browser.OpenAsync("nodes");
         foreach (var chart in (string[])["CPU", "Memory", "Network traffic", "Disk reads and writes"])
@@ -136,7 +136,7 @@ public sealed class PageTests
         // Every page says that something is wrong.
         await browser.OpenAsync("services/shop_web");
         await page.GetByRole(AriaRole.Img, new() { Name = "1 need attention" }).WaitForAsync();
-        await Button("One replica of web more").ClickAsync();
+        await Button("Scale shop_web to 4").ClickAsync();
         await page.Locator(".toast-command").GetByText("gantry service scale shop_web=4").WaitForAsync();
         await page.GetByText("4 / 4").WaitForAsync();
         await page.GetByRole(AriaRole.Link, new() { Name = "logs", Exact = true }).ClickAsync();
@@ -201,7 +201,7 @@ public sealed class PageTests
 
         await browser.OpenAsync("secrets");
         await Button("Change api_key").ClickAsync();
-        await page.GetByLabel("Value").FillAsync("second");
+        await page.GetByRole(AriaRole.Textbox, new() { Name = "Value" }).FillAsync("second");
         await Button("Save").ClickAsync();
         await page.GetByRole(AriaRole.Cell, new() { Name = "2", Exact = true }).WaitForAsync();
 
@@ -214,13 +214,13 @@ public sealed class PageTests
         )
             (await cluster.RunGantryAsync(Ct, "volume", "move", "shop_data", "--to", "m3")).ExpectSuccess();
         await browser.OpenAsync("volumes");
-        await page.GetByLabel("Move shop_data to").SelectOptionAsync("m2");
-        await page.GetByRole(AriaRole.Dialog)
-            .GetByRole(AriaRole.Button, new() { Name = "Move", Exact = true })
-            .ClickAsync();
+        await Button("Move shop_data").ClickAsync();
+        await page.GetByLabel("To node").SelectOptionAsync("m2");
+        await Button("Move").ClickAsync();
+        await browser.ConfirmAsync();
         await page.GetByRole(AriaRole.Button, new() { NameRegex = new("^Delete the copy of shop_data on m[13]$") })
             .ClickAsync();
-        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Delete copy" }).ClickAsync();
+        await browser.ConfirmAsync("shop_data");
         await page.GetByText("stale copy on").WaitForAsync(new() { State = WaitForSelectorState.Detached });
 
         // A stopped process holds the drain until the page has shown it.
@@ -234,10 +234,12 @@ public sealed class PageTests
         );
         await engine.RunDockerAsync(Ct, "exec", database, "killall", "-STOP", "sleep");
         await browser.OpenAsync("nodes/m2");
-        await Button("Drain").ClickAsync();
+        await Button("Drain m2").ClickAsync();
         await page.GetByText("Draining m2 stops shop_db").WaitForAsync();
         problems.AddRange(await browser.InspectAsync("busy-dialog"));
-        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Drain" }).ClickAsync();
+        await browser.ConfirmAsync();
+        await browser.Question.GetByText("--force").WaitForAsync();
+        await browser.ConfirmAsync();
         await Heading("still to leave").WaitForAsync();
         await engine.RunDockerAsync(Ct, "kill", "--signal", "CONT", database);
         await State("drained").WaitForAsync();
@@ -268,6 +270,7 @@ public sealed class PageTests
                 "stacks/shop",
                 "stacks/shop?tab=logs",
                 "stacks/shop?tab=releases",
+                "stacks/shop?tab=activity",
                 "stacks/shop?tab=domains",
                 "stacks/shop?tab=data",
                 "stacks/shop?tab=settings",
@@ -292,17 +295,16 @@ public sealed class PageTests
             Ct
         );
         await browser.OpenAsync("nodes/m2");
-        await Button("Remove").ClickAsync();
-        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Remove" }).ClickAsync();
-        await page.GetByText("m2 is removed.").WaitForAsync();
+        await Button("Remove m2").ClickAsync();
+        await browser.ConfirmAsync();
+        await browser.OutcomeAsync("Remove m2");
         Assert.DoesNotContain((await cluster.Server.Api.GetNodesAsync(Ct)).Items, n => n.Name == "m2");
 
         // A node that fails is the first thing that the overview says.
         await cluster.Workers[1].KillAsync(Ct);
         await browser.OpenAsync("");
         await page.Locator(".problems li:first-child")
-            .Filter(new() { HasText = "node m3" })
-            .GetByRole(AriaRole.Link, new() { Name = "Show" })
+            .GetByRole(AriaRole.Link, new() { Name = "node m3" })
             .WaitForAsync();
 
         await Button("Log out").ClickAsync();
@@ -391,10 +393,9 @@ public sealed class PageTests
             await browser.OpenAsync(path);
             await browser.RowAsync(name, cell);
             await page.GetByRole(AriaRole.Button, new() { Name = $"Inspect {name}" }).First.ClickAsync();
-            await page.Locator(".output:focus").Filter(new() { HasText = detail }).WaitForAsync();
+            await page.Locator("dialog .output").Filter(new() { HasText = detail }).WaitForAsync();
+            await page.Keyboard.PressAsync("Escape");
         }
-
-        await browser.SaveScreenshotAsync("busy-inspect");
 
         // A chart shows the value under the pointer, and otherwise the newest one.
         await page.Mouse.MoveAsync(0, 0);

@@ -106,9 +106,9 @@ public sealed class PageTroubleTests
         await page.GetByText("Nothing: this is what runs already.").WaitForAsync();
         await page.GetByLabel("Compose file")
             .FillAsync(Compose.Replace("sleep 1;", "sleep 2;", StringComparison.Ordinal));
-        await Button("Deploy 1 change").WaitForAsync();
+        await browser.DeployButton(1).WaitForAsync();
         await page.ReloadAsync();
-        await Button("Deploy 1 change").WaitForAsync();
+        await browser.DeployButton(1).WaitForAsync();
         Assert.Contains("sleep 2", await page.GetByLabel("Compose file").InputValueAsync(), StringComparison.Ordinal);
         await cluster.Server.Api.DeployAsync(
             "shop",
@@ -134,8 +134,9 @@ public sealed class PageTroubleTests
         await page.GetByLabel("Compose file")
             .FillAsync(Compose.Replace("sleep 1;", "sleep 3;", StringComparison.Ordinal));
         await page.RouteAsync("**/v1/stacks/shop", DeployFirstAsync, new() { Times = 1 });
-        await Button("Deploy 1 change").ClickAsync();
-        await page.GetByText("Nothing was deployed: shop has changed").WaitForAsync();
+        await browser.DeployButton(1).ClickAsync();
+        await browser.Question.GetByText("something has changed in the meantime").WaitForAsync();
+        await Button("Cancel").ClickAsync();
         await Button("Keep mine, and plan again").ClickAsync();
         await Button("Keep mine, and plan again").WaitForAsync(new() { State = WaitForSelectorState.Detached });
         Assert.Contains("sleep 3", await page.GetByLabel("Compose file").InputValueAsync(), StringComparison.Ordinal);
@@ -222,6 +223,8 @@ public sealed class PageTroubleTests
         await TabToAsync(page.GetByLabel("User name"));
         await keys.TypeAsync("ana");
         await TabToAsync(page.GetByLabel("Password"));
+        await keys.TypeAsync("correct horse battery");
+        await TabToAsync(page.GetByLabel("The same again"));
         await keys.TypeAsync("correct horse battery\n");
 
         await PressAsync(page.Locator("main a[href^=deploy]").First);
@@ -236,7 +239,7 @@ public sealed class PageTroubleTests
         await PressAsync(Link("Stacks"));
         await PressAsync(page.Locator(".section-tabs a[href=services]"));
         await PressAsync(page.Locator("main a[href='services/shop_web']"));
-        await PressAsync(Button("One replica of web more"));
+        await PressAsync(Button("Scale shop_web to 2"));
         await page.GetByText("2 / 2").WaitForAsync();
 
         await PressAsync(page.Locator("button.search"));
@@ -253,12 +256,13 @@ public sealed class PageTroubleTests
         await PressAsync(Link("Stacks"));
         await PressAsync(page.Locator("main a[href='stacks/shop']"));
         await PressAsync(page.Locator("main a[href$='tab=settings']"));
-        await PressAsync(Button("Remove"));
-        await page.Locator("[role=dialog]:focus-within").WaitForAsync();
+        await PressAsync(Button("Remove shop"));
+        await page.Locator("dialog:focus-within").WaitForAsync();
         await keys.PressAsync("Escape");
         await page.GetByRole(AriaRole.Dialog).WaitForAsync(new() { State = WaitForSelectorState.Detached });
-        await PressAsync(Button("Remove"));
-        await PressAsync(page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Remove" }));
+        await PressAsync(Button("Remove shop"));
+        await TabToAsync(browser.Question.GetByLabel("Type shop to confirm"));
+        await keys.TypeAsync("shop\n");
         await PressAsync(Link("Stacks"));
         await page.GetByText("Nothing runs here yet").WaitForAsync();
         await PressAsync(Button("Log out"));

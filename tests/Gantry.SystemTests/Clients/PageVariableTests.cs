@@ -17,16 +17,16 @@ public sealed class PageVariableTests : PageTest
         await Page.GetByLabel("Name of the variable").FillAsync("LEVEL");
         await Page.GetByLabel("Value of the variable").FillAsync("debug");
         await Button("Set").ClickAsync();
-        await ConfirmAsync("Deploy");
+        await ConfirmAsync();
         await Page.GetByText("••••••").WaitForAsync();
         await Page.GetByLabel("Show LEVEL").ClickAsync();
         await Page.GetByText("debug").WaitForAsync();
         Assert.Empty(await Browser.InspectAsync("variables"));
         await OpenTabAsync("settings");
-        await Button("Take down").ClickAsync();
-        await ConfirmAsync("Take down");
+        await Button("Take down shop").ClickAsync();
+        await ConfirmAsync();
 
-        await Button("Start").WaitForAsync();
+        await Button("Start shop").WaitForAsync();
         Assert.Equal(
             "LEVEL=debug\n",
             (await Cluster.RunGantryAsync(Ct, "env", "ls", "-p", "shop")).ExpectSuccess().Output

@@ -66,12 +66,12 @@ public sealed class SingleSignOnTests : IDisposable
         await Button("Log out").WaitForAsync();
         await browser.GotoAsync($"{node.Address}/settings");
         await Button("Turn on").ClickAsync();
-        var totp = new Totp(Base32Encoding.ToBytes(await page.InnerTextAsync(".totp-key")));
+        var totp = new Totp(Base32Encoding.ToBytes(await page.InnerTextAsync(".secret code")));
         var now = TimeProvider.System.GetUtcNow().UtcDateTime;
         await page.GetByLabel("Your password").FillAsync(PageBrowser.Password);
         await page.GetByLabel("One-time password").FillAsync(totp.ComputeTotp(now));
         await Button("Confirm").ClickAsync();
-        await page.GetByText("One-time passwords are on.").WaitForAsync();
+        await browser.OutcomeAsync("Turn on one-time passwords");
         await cluster.RunAsync(node, "gantry secret rotate-key");
 
         var used =

@@ -105,7 +105,7 @@ public sealed class ProjectCommitTests
         await browser.Page.GetByRole(AriaRole.Button, new() { Name = "Deploy newest commit" }).ClickAsync();
         await browser.Page.GetByText("./redis/redis.conf is data").ClickAsync();
         await browser.Page.GetByRole(AriaRole.Button, new() { Name = "Continue" }).ClickAsync();
-        await browser.Page.GetByText("Deploying the newest commit").WaitForAsync();
+        await browser.OutcomeAsync("Deploy newest commit");
         Assert.Equal("10 10 10 12", await RunAsync("exits 0 gantry source sync shop; use 10"));
 
         async Task<string> RunAsync(string script) =>

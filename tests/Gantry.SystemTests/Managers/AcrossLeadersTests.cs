@@ -34,7 +34,7 @@ public sealed class AcrossLeadersTests
         await browser.OpenAsync("managers");
 
         await ClickAsync("Promote m3");
-        await ClickAsync("Promote");
+        await browser.ConfirmAsync();
         await ClickAsync("Make leader: m3");
         await browser.RowAsync("m3", "leader");
         await cluster.WaitForManagersAsync(m2, 3);
@@ -64,7 +64,7 @@ public sealed class AcrossLeadersTests
         await browser.OpenAsync("managers");
         await browser.RowAsync("m3", "unreachable");
         await ClickAsync("Demote m3");
-        await ClickAsync("Demote");
+        await browser.ConfirmAsync();
         await cluster.WaitForStatusAsync(m2, status => status.Managers.Count == 2);
 
         Task ClickAsync(string name) =>

@@ -3,6 +3,7 @@ using Deque.AxeCore.Commons;
 using Gantry.Cli;
 using Gantry.Cli.Commands;
 using Gantry.Cli.Output;
+using Gantry.Model.Services;
 using Microsoft.Playwright;
 
 namespace Gantry.SystemTests.Testing;
@@ -29,9 +30,8 @@ internal sealed class PageBrowser : IAsyncDisposable
 
     private const string Settled = """
         () => {
-            const isDark = getComputedStyle(document.documentElement).getPropertyValue('--mud-native-html-color-scheme').trim() === 'dark';
-            const hasTheme = !document.querySelector('.login');
-            return (!hasTheme || isDark === matchMedia('(prefers-color-scheme: dark)').matches)
+            const isDark = document.documentElement.hasAttribute('data-dark');
+          return isDark === matchMedia('(prefers-color-scheme: dark)').matches
                 && !document.querySelector('[aria-busy=true]')
                 && document.getAnimations().every(a => a.playState === 'finished' || a.effect.getComputedTiming().iterations === Infinity);
         }
@@ -46,7 +46,7 @@ internal sealed class PageBrowser : IAsyncDisposable
     private const string Collect = """
         const offered = new Set();
         const collect = () => {
-            for (const e of document.querySelectorAll('[title^="gantry "], .hint code, .toast-command')) {
+            for (const e of document.querySelectorAll('[title^="gantry "], .command code, .toast-command')) {
                 const command = e.title || e.textContent;
                 if (!offered.has(command) && offered.add(command))
                     offerCommand(command);
@@ -55,6 +55,17 @@ internal sealed class PageBrowser : IAsyncDisposable
         addEventListener('click', collect, true);
         setInterval(collect, 200);
         """;
+
+    /// <summary>Counts the requests that wait for their response.</summary>
+    private const string CountRequests = """
+        const send = fetch;
+        Object.assign(globalThis, { waiting: 0, quietChecks: 0 });
+        globalThis.fetch = (...request) => (waiting++, quietChecks = 0, send(...request).finally(() => waiting--));
+        """;
+
+    /// <summary>An answer makes a page send its next requests at once, so a few checks without any mean that none will follow.</summary>
+    private const string Loaded =
+        "() => (quietChecks = waiting > 0 || document.querySelector('[aria-busy=true]') ? 0 : quietChecks + 1) > 3";
 
     /// <summary>A time zone far from that of the servers, with an offset that is not a whole hour.</summary>
     private const string Zone = "Asia/Kolkata";
@@ -78,6 +89,9 @@ internal sealed class PageBrowser : IAsyncDisposable
 
     public IPage Page { get; }
 
+    /// <summary>The dialog that shows the review or the refusal of an action.</summary>
+    public ILocator Question => Page.Locator("dialog.question");
+
     /// <summary>What went wrong in the page itself.</summary>
     public List<string> Errors => _errors;
 
@@ -87,7 +101,7 @@ internal sealed class PageBrowser : IAsyncDisposable
     /// <summary>The errors that the CLI would report for the collected commands, one per line.</summary>
     public IEnumerable<string> CommandProblems =>
         from command in Commands.Keys
-        let words = command.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..]
+        let words = ShellWordSplitter.Split(command)!.Skip(1).ToList()
         let environment = CliEnvironment.FromProcess()
         from error in CommandTree
             .Create(environment, MachineCommands.AddTo, new CompletionNameProvider())
@@ -117,6 +131,7 @@ internal sealed class PageBrowser : IAsyncDisposable
                 TimezoneId = Zone,
             }
         );
+        await page.AddInitScriptAsync(CountRequests);
         return new PageBrowser(playwright, browser, page, folder);
     }
 
@@ -143,6 +158,25 @@ internal sealed class PageBrowser : IAsyncDisposable
         await Page.GetByLabel("User name").WaitForAsync();
         return address;
     }
+
+    /// <summary>The button of the editor, once its plan changes this number of services.</summary>
+    public ILocator DeployButton(int changes) => Page.Locator(".plan-submit").GetByText($"Deploy {changes} change");
+
+    /// <summary>Waits until the page has shown the answers to all its requests, other than its streams.</summary>
+    public Task WaitUntilLoadedAsync() => Page.WaitForFunctionAsync(Loaded, arg: null, new() { PollingInterval = 100 });
+
+    /// <summary>Agrees to the dialog of an action.</summary>
+    /// <param name="name">What must be typed before data is deleted.</param>
+    public async Task ConfirmAsync(string? name = null)
+    {
+        if (name is not null)
+            await Question.GetByLabel($"Type {name} to confirm").FillAsync(name);
+        await Question.Locator(".primary").ClickAsync();
+    }
+
+    /// <summary>Waits until the message of an action has this state.</summary>
+    public Task OutcomeAsync(string title, string state = "done") =>
+        Page.Locator(".toast-head", new() { HasText = title }).Locator(".state").GetByText(state).WaitForAsync();
 
     /// <summary>Waits for the table row that has all these texts.</summary>
     public Task RowAsync(params string[] texts) =>
@@ -179,6 +213,7 @@ internal sealed class PageBrowser : IAsyncDisposable
     {
         await Page.GetByLabel("User name").FillAsync("ana");
         await Page.GetByLabel("Password").FillAsync(Password);
+        await Page.GetByLabel("The same again").FillAsync(Password);
         await Page.GetByRole(AriaRole.Button, new() { Name = "Create and log in" }).ClickAsync();
         await Page.GetByRole(AriaRole.Button, new() { Name = "Log out" }).WaitForAsync();
     }
@@ -260,9 +295,8 @@ internal sealed class PageBrowser : IAsyncDisposable
         }
 
         // Without the messages of earlier steps, which would cover a part of the page.
-        await Page.EvaluateAsync(
-            "() => document.querySelectorAll('.mud-snackbar').forEach(message => message.style.display = 'none')"
-        );
+        await Page.EvaluateAsync("() => document.querySelector('.toasts')?.style.setProperty('visibility', 'hidden')");
         await Page.ScreenshotAsync(new() { Path = Path.Combine(Pictures, $"{name}.png") });
+        await Page.EvaluateAsync("() => document.querySelector('.toasts')?.style.removeProperty('visibility')");
     }
 }
