@@ -29,6 +29,20 @@ public sealed class PromotionTests
     }
 
     [Fact]
+    public async Task A_service_that_runs_the_image_already_is_not_restarted()
+    {
+        const string Compose = "services: {db: {image: 'sim:runs'}}";
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("prod", Compose, "--resolve-image never");
+        await cluster.DeployAsync("staging", Compose, "--resolve-image never");
+        var containers = cluster.ListContainerIds();
+
+        await cluster.DeployAsync("prod", Compose, "--images-from staging --resolve-image never");
+
+        Assert.Equal(containers, cluster.ListContainerIds());
+    }
+
+    [Fact]
     public async Task A_built_image_is_promoted_without_a_build_and_other_arguments_are_a_danger()
     {
         await using var shop = await BuiltShop.StartAsync();

@@ -50,6 +50,17 @@ internal static class SecretVersionSelector
     public static ServiceSpec CopyVersions(ServiceSpec spec, ServiceSpec other) =>
         WithVersions(spec, (kind, grant) => FindVersion(other, kind, grant) ?? grant.Version);
 
+    /// <summary>Gives an earlier spec today's versions of the values that no file of its stack has: they are no part of a release.</summary>
+    public static ServiceSpec KeepStoredValues(Snapshot state, string stack, ServiceSpec earlier) =>
+        WithVersions(earlier, (kind, grant) =>
+        {
+            var newest = state.FindSecret(kind, grant.Source);
+            if (newest is null || (newest.Stack == stack && !newest.IsStored))
+                return grant.Version;
+
+            return FindVersion(state.FindService(stack, earlier.Name), kind, grant) ?? newest.Version;
+        });
+
     private static int? FindVersion(Service? service, SecretKind kind, SecretOrConfigMount grant) =>
         service is null ? null : FindVersion(service.FileSpec, kind, grant);
 

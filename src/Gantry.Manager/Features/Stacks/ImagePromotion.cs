@@ -49,7 +49,7 @@ internal sealed record ImagePromotion(
                 continue;
             }
 
-            images[spec.Name] = Copy(spec, twin, running);
+            images[spec.Name] = Select(state, stack.Name, spec, twin, running);
             dangers.AddRange(CompareBuilds(stack.Name, spec, twin));
         }
 
@@ -82,6 +82,25 @@ internal sealed record ImagePromotion(
         && state
             .GetTasks(service.Id)
             .Any(task => task.IsLive && (task.Revision != service.Revision || !task.IsInService));
+
+    // Naming the image that a service runs already in another way would restart it for nothing.
+    private static ServiceSpec Select(
+        Snapshot state,
+        string stack,
+        ServiceSpec spec,
+        Service twin,
+        ServiceRevision promoted
+    )
+    {
+        var own = spec.Build is null ? state.FindService(stack, spec.Name) : null;
+        if (
+            own is { IsRemoved: false }
+            && state.FindRevision(own.Id, own.Revision)?.ImageIdentity == promoted.ImageIdentity
+        )
+            return own.Spec;
+
+        return Copy(spec, twin, promoted);
+    }
 
     // A migration has the image of its service.
     private static Service? FindTwin(Snapshot state, string from, ServiceSpec spec) =>

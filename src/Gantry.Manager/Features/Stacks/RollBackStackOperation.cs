@@ -1,6 +1,7 @@
 using System.Collections.ObjectModel;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Volumes;
@@ -127,6 +128,10 @@ internal sealed class RollBackStackOperation(
 
         var databases = ListKeptDatabases(state, earlier, request);
         earlier = KeepImages(KeepData(state, earlier, request.VolumesWithData), databases);
+        earlier = earlier with
+        {
+            Services = [.. earlier.Services.Select(spec => SecretVersionSelector.KeepStoredValues(state, name, spec))],
+        };
         var spec = new StackSpec(name, earlier.Services, earlier.Networks, earlier.Volumes);
         if (caller.CheckDeploy(state, spec) is { } forbidden)
             return forbidden;
