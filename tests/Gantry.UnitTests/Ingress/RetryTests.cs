@@ -220,7 +220,9 @@ public sealed class RetryTests : IAsyncLifetime
         var response = SendAsync("POST", "Content-Length: 4\r\n", "body");
         while (!task.IsFailing)
         {
-            time.Advance(TimeSpan.FromSeconds(1));
+            // Only to the end of an attempt. On a busy machine, this loop could otherwise outrun the request by the whole hour.
+            if (time.UntilNextTimer is { TotalMinutes: < 30 } next)
+                time.Advance(next);
             await Task.Yield();
         }
 
