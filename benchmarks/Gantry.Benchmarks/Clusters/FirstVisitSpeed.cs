@@ -1,11 +1,10 @@
-using Gantry.Benchmarks.Servers;
 using Gantry.SystemTests.Labs;
 using Gantry.SystemTests.Testing;
 using Microsoft.Playwright;
 
 namespace Gantry.Benchmarks.Clusters;
 
-/// <summary>Measures the first visit of the web UI over a slow line, beside an earlier version.</summary>
+/// <summary>Measures visits of the web UI over a slow line, beside an earlier version.</summary>
 internal static class FirstVisitSpeed
 {
     private const int Visits = 5;
@@ -13,47 +12,67 @@ internal static class FirstVisitSpeed
     private const int RoundTripMilliseconds = 40;
     private const string Compose = "services: {one: {image: 'busybox:1.36', init: true, command: sleep 100000}}";
 
-    private const string HasForm = "() => document.querySelector('input[type=password]')";
-    private const string HasStacks = "() => document.querySelector('td.name, td a.name')";
+    /// <summary>Without containers and networks, of which a machine cannot have that many.</summary>
+    private const string IdleStack =
+        "services: {web: {image: 'busybox:1.36', network_mode: none,  deploy: {replicas: 0}}, db: {image: 'busybox:1.36', network_mode: none, deploy: {replicas: 0}}}";
+
+    private const string Baseline = "9fa06a8b0";
+    private const int FewStacks = 50;
+    private const int ManyStacks = 500;
     private const string HasHome = "() => document.querySelector('td a.name')";
-    private const string HasOldOverview =
-        "() => [...document.querySelectorAll('h2')].some(h => h.textContent === 'Latest')";
+
+    /// <summary>Clicks on the first stack as soon as it is a link, and holds when its page has its buttons.</summary>
+    private const string OpensStack = """
+        () => {
+            if (location.pathname === '/') document.querySelector('td a.name')?.click();
+            return [...document.querySelectorAll('main button')].some(button => button.textContent.trim() === 'Get newest images');
+        }
+        """;
+
+    private const string CountBytes =
+        "performance.getEntries().reduce((sum, entry) => sum + (entry.transferSize ?? 0), 0)";
 
     private static readonly TimeSpan Settle = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Typing = TimeSpan.FromSeconds(5);
 
     public static Benchmark Benchmark { get; } = new("first-visit", "the web UI at 10 Mbit/s and 40 ms", RunAsync);
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
-        var ours = await MeasureAsync(HasStacks, HasHome, run.Time, ct);
-        var before = await GantryBinary.UseAsync(GantryBinary.GetBaseline(IngressSpeed.Baseline), () =>
-            MeasureAsync(HasOldOverview, HasOldOverview, run.Time, ct)
-        );
-        var whole = before.Form + before.Stacks;
+        var ours = await MeasureAsync(run.Time, ct);
+        var before = await GantryBinary.UseAsync(GantryBinary.GetBaseline(Baseline), () => MeasureAsync(run.Time, ct));
+        var (few, many) = await MeasureHomeAsync(run.Time, ct);
         return
         [
             new(
-                $"until the login form ({ours.Form:0.00} s), over {IngressSpeed.Baseline} ({before.Form:0.0} s)",
-                ours.Form / before.Form,
+                $"from the login until a stack's button responds ({ours.First:0.00} s), over {Baseline} ({before.First:0.0} s)",
+                ours.First / before.First,
                 "×",
-                Target.AtMost(0.2)
+                Target.AtMost(0.25)
             ),
             new(
-                $"from the login until the stacks ({ours.Stacks:0.0} s), over the whole visit of {IngressSpeed.Baseline} ({whole:0.0} s)",
-                ours.Stacks / whole,
+                $"bytes of a first visit ({ours.Bytes / 1e6:0.00} MB), over {Baseline} ({before.Bytes / 1e6:0.00} MB)",
+                ours.Bytes / before.Bytes,
                 "×",
                 Target.AtMost(0.7)
             ),
-            new($"from the login until the whole home page ({ours.Page:0.0} s), over the same", ours.Page / whole, "×"),
+            new(
+                $"a later visit ({ours.Later:0.00} s), over {Baseline} ({before.Later:0.00} s)",
+                ours.Later / before.Later,
+                "×",
+                Target.AtMost(0.6)
+            ),
+            new(
+                $"home with {ManyStacks} stacks ({many:0.00} s), over home with {FewStacks} ({few:0.00} s)",
+                many / few,
+                "×",
+                Target.AtMost(2)
+            ),
         ];
     }
 
-    /// <param name="isShown">A function in JavaScript that tells whether the stacks are shown.</param>
-    /// <param name="isComplete">One that tells whether the page can be used.</param>
-    /// <returns>The medians in seconds, without the time for typing.</returns>
-    private static async Task<(double Form, double Stacks, double Page)> MeasureAsync(
-        string isShown,
-        string isComplete,
+    /// <returns>The medians: seconds without the time for typing, and bytes.</returns>
+    private static async Task<(double First, double Later, double Bytes)> MeasureAsync(
         TimeProvider time,
         CancellationToken ct
     )
@@ -66,38 +85,65 @@ internal static class FirstVisitSpeed
         await cluster.Server.DeployAndWaitAsync("shop", Compose, ct);
         await using var browser = await PageBrowser.StartAsync(cluster.Lab.Switch.Neighbour, ct);
         var address = await browser.VisitAsync(cluster.Server, ct);
-
-        List<(double Form, double Stacks, double Page)> visits = [];
+        List<double> first = [],
+            later = [],
+            bytes = [];
         for (var visit = 0; visit < Visits; visit++)
         {
             var page = await browser.OpenWindowAsync();
             await ThrottleAsync(page);
             await Task.Delay(Settle, time, ct);
-            var form = await TimeAsync(
-                page,
-                () => page.GotoAsync(address, new() { WaitUntil = WaitUntilState.Commit }),
-                HasForm
-            );
+            await page.GotoAsync(address);
+            var typing = Task.Delay(Typing, time, ct);
             await page.GetByLabel("User name").FillAsync("ana");
             await page.GetByLabel("Password").FillAsync(PageBrowser.Password);
-            var stacks = await TimeAsync(page, () => page.Keyboard.PressAsync("Enter"), isShown);
-            visits.Add((form, stacks, stacks + await TimeAsync(page, () => Task.CompletedTask, isComplete)));
+            await typing;
+            first.Add(await TimeAsync(page, () => page.Keyboard.PressAsync("Enter"), OpensStack, time));
+            bytes.Add(await page.EvaluateAsync<double>(CountBytes));
+            await Task.Delay(Settle, time, ct);
+            later.Add(await TimeAsync(page, () => OpenAsync(page, address), OpensStack, time));
             await page.Context.CloseAsync();
         }
 
-        return (
-            Samples.Median([.. visits.Select(visit => visit.Form)]),
-            Samples.Median([.. visits.Select(visit => visit.Stacks)]),
-            Samples.Median([.. visits.Select(visit => visit.Page)])
-        );
+        return (Samples.Median(first), Samples.Median(later), Samples.Median(bytes));
+    }
 
-        async Task<double> TimeAsync(IPage page, Func<Task> act, string condition)
+    /// <returns>The medians of a later visit, in seconds.</returns>
+    private static async Task<(double Few, double Many)> MeasureHomeAsync(TimeProvider time, CancellationToken ct)
+    {
+        await using var cluster = await LabCluster.StartAsync(workers: 0, ct);
+        await using var browser = await PageBrowser.StartAsync(cluster.Lab.Switch.Neighbour, ct);
+        await browser.VisitAsync(cluster.Server, ct);
+        await browser.CreateUserAsync();
+        await ThrottleAsync(browser.Page);
+        return (await GrowAndVisitAsync(0, FewStacks), await GrowAndVisitAsync(FewStacks, ManyStacks));
+
+        async Task<double> GrowAndVisitAsync(int from, int to)
         {
-            var begin = time.GetTimestamp();
-            await act();
-            await page.WaitForFunctionAsync(condition);
-            return time.GetElapsedTime(begin).TotalSeconds;
+            for (var index = from; index < to; index++)
+                await cluster.Server.Api.DeployAsync($"stack{index}", IdleStack, ct);
+            List<double> seconds = [];
+            for (var visit = 0; visit < Visits; visit++)
+            {
+                await Task.Delay(Settle, time, ct);
+                seconds.Add(
+                    await TimeAsync(browser.Page, () => OpenAsync(browser.Page, browser.Page.Url), HasHome, time)
+                );
+            }
+
+            return Samples.Median(seconds);
         }
+    }
+
+    private static Task<IResponse?> OpenAsync(IPage page, string address) =>
+        page.GotoAsync(address, new() { WaitUntil = WaitUntilState.Commit });
+
+    private static async Task<double> TimeAsync(IPage page, Func<Task> act, string condition, TimeProvider time)
+    {
+        var begin = time.GetTimestamp();
+        await act();
+        await page.WaitForFunctionAsync(condition);
+        return time.GetElapsedTime(begin).TotalSeconds;
     }
 
     private static async Task ThrottleAsync(IPage page)

@@ -7,8 +7,6 @@ namespace Gantry.Benchmarks.Clusters;
 /// <summary>Measures the response times of the web UI in a real browser.</summary>
 internal static class PageSpeed
 {
-    private const int Visits = 5;
-
     /// <summary>More changes would trigger a growing restart delay.</summary>
     private const int Changes = 3;
     private const string Stack = "bench-page";
@@ -18,15 +16,6 @@ internal static class PageSpeed
     private const int Scrolls = 20;
     private const int ScrolledPixels = 3_000;
 
-    /// <summary>Records when the browser has painted the overview. Polling would delay the painting.</summary>
-    private const string NoteShown = """
-        new MutationObserver((_, observer) => {
-            if (!document.querySelector('td a.name')) return;
-            observer.disconnect();
-            requestAnimationFrame(() => setTimeout(() => window.shownAt = performance.now()));
-        }).observe(document, { childList: true, subtree: true });
-        """;
-
     /// <summary>Browsers report what keeps a page busy for more than 50 ms.</summary>
     private const string NoteLongest =
         "() => { window.longest = 0; new PerformanceObserver(list => list.getEntries().forEach(e => window.longest = Math.max(window.longest, e.duration))).observe({ entryTypes: ['longtask'] }); }";
@@ -35,7 +24,7 @@ internal static class PageSpeed
 
     private static readonly TimeSpan Calm = TimeSpan.FromSeconds(10);
 
-    public static Benchmark Benchmark { get; } = new("page", "the web UI: visits and changes", RunAsync);
+    public static Benchmark Benchmark { get; } = new("page", "the web UI: changes and long lists", RunAsync);
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
@@ -44,21 +33,11 @@ internal static class PageSpeed
         await browser.VisitAsync(cluster.Server, ct);
         await browser.CreateUserAsync();
         await cluster.Server.Api.DeployAsync(Stack, Compose, ct);
-        List<double> first = [],
-            later = [],
-            changes = [];
+        List<double> changes = [];
 
         // The machine must be quiet: a new engine and a new server are busy at first.
         await browser.Page.GetByText("1 stack, 1 task").WaitForAsync();
         await Task.Delay(Calm, run.Time, ct);
-        for (var visit = 0; visit < Visits; visit++)
-        {
-            var window = await browser.OpenWindowAsync();
-            await window.AddInitScriptAsync(NoteShown);
-            first.Add(await VisitAsync(window, browser.Page.Url, run.Time, ct));
-            later.Add(await VisitAsync(window, browser.Page.Url, run.Time, ct));
-            await window.Context.CloseAsync();
-        }
 
         await browser.OpenAsync($"services/{Stack}_one");
         var running = browser.Page.GetByText("1 / 1");
@@ -75,8 +54,6 @@ internal static class PageSpeed
         var longest = await LongestFrameAsync(cluster, browser, run.Time, ct);
         return
         [
-            new Figure("first visit, until the overview is there", Samples.Median(first), "ms"),
-            new Figure("later visits", Samples.Median(later), "ms"),
             new Figure(
                 "from the end of a container until the page shows it",
                 Samples.Median(changes),
@@ -90,16 +67,6 @@ internal static class PageSpeed
                 Target.AtMost(100)
             ),
         ];
-    }
-
-    /// <returns>Milliseconds until the overview is painted.</returns>
-    private static async Task<double> VisitAsync(IPage page, string address, TimeProvider time, CancellationToken ct)
-    {
-        // Wait for a new window to finish starting, and for the previous page to finish caching.
-        await Task.Delay(2 * Settle, time, ct);
-        await page.GotoAsync(address, new() { WaitUntil = WaitUntilState.Commit });
-        await page.WaitForFunctionAsync("() => window.shownAt");
-        return await page.EvaluateAsync<double>("window.shownAt");
     }
 
     /// <returns>The longest time that the page was continuously busy, in milliseconds.</returns>
