@@ -69,7 +69,7 @@ public sealed class SingleSignOnTests : IDisposable
         var totp = new Totp(Base32Encoding.ToBytes(await page.InnerTextAsync(".secret code")));
         var now = TimeProvider.System.GetUtcNow().UtcDateTime;
         await page.GetByLabel("Your password").FillAsync(PageBrowser.Password);
-        await page.GetByLabel("One-time password").FillAsync(totp.ComputeTotp(now));
+        await page.GetByRole(AriaRole.Textbox, new() { Name = "One-time password" }).FillAsync(totp.ComputeTotp(now));
         await Button("Confirm").ClickAsync();
         await browser.OutcomeAsync("Turn on one-time passwords");
         await cluster.RunAsync(node, "gantry secret rotate-key");

@@ -12,6 +12,7 @@ internal sealed class PageActionFinder(PageBrowser browser)
         "buttons => buttons.map(b => [b.textContent.trim(), b.form?.ariaLabel ?? b.ariaLabel ?? b.textContent.trim()])";
 
     private readonly HashSet<string> _kinds = [""];
+    private readonly HashSet<string> _found = [];
     private readonly Queue<string> _paths = new([""]);
 
     /// <summary>The pages that were opened.</summary>
@@ -30,6 +31,10 @@ internal sealed class PageActionFinder(PageBrowser browser)
             var names = await page.Locator(Buttons).EvaluateAllAsync<string[][]>(ListNames);
             foreach (var name in names.DistinctBy(name => name[0]).Select(name => name[1]))
             {
+                // The buttons of a heading are on each of its tabs.
+                if (!_found.Add($"{path.Split('?')[0]} {name}"))
+                    continue;
+
                 await OpenAsync(path);
                 var now = await page.Locator(Buttons).EvaluateAllAsync<string[][]>(ListNames);
                 var index = Array.FindIndex(now, other => other[1] == name);
