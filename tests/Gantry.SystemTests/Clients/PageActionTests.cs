@@ -206,7 +206,10 @@ public sealed class PageActionTests : PageTest
         Assert.True(response.Ok, $"'{name}' has passed its review, but: {await response.TextAsync()}");
         if (review.Change is { } announced)
             Assert.Equal(Summarize(announced), Summarize(await ReadAsync<StackChangeResponse>(response)));
-        await Page.GetByLabel("Close this message").Last.ClickAsync();
+
+        // A message would cover the next button. That of a success may have closed by itself.
+        await Page.GetByLabel("Close this message")
+            .EvaluateAllAsync<JsonElement?>("buttons => buttons.forEach(button => button.click())");
     }
 
     // So that the next button finds the application running.
