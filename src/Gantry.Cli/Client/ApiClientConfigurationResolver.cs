@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Gantry.Cli.Output;
 using Gantry.Model.Users;
 
@@ -44,7 +46,24 @@ internal static class ApiClientConfigurationResolver
                 CertificateAuthority: ReadAuthority(getVariable)
             )
             : FromContext(known.Name, getVariable);
+        // The server may have been set up again since the context was saved. The token then recognizes the CA.
+        if (known?.CertificateAuthority is { } saved && !HasFingerprint(saved, locator.Fingerprint))
+            target = target with
+            {
+                CertificateAuthority = ReadAuthority(getVariable),
+                KeepAuthority = null,
+                SaveManagers = null,
+            };
         return target with { IsExplicit = true };
+    }
+
+    private static bool HasFingerprint(string pem, string fingerprint)
+    {
+        var authorities = new X509Certificate2Collection();
+        authorities.ImportFromPem(pem);
+        return authorities.Any(authority =>
+            Convert.ToHexStringLower(SHA256.HashData(authority.RawData)) == fingerprint
+        );
     }
 
     private static ApiClientConfiguration WithToken(ApiClientConfiguration target, Func<string, string?> getVariable)

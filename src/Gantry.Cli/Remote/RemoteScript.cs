@@ -1,3 +1,5 @@
+using Gantry.Model.Services;
+
 namespace Gantry.Cli.Remote;
 
 /// <summary>
@@ -52,7 +54,5 @@ internal sealed record RemoteScript(string Name, string Step, bool NeedsRoot)
     /// <summary>Builds a command that works in any login shell.</summary>
     /// <param name="throughSudo">True if the login user is not root.</param>
     public string BuildCommandLine(IEnumerable<string> arguments, bool throughSudo) =>
-        $"{(NeedsRoot && throughSudo ? "sudo -n " : "")}sh -c {Quote(ReadResource(Name))} gantry {string.Join(' ', arguments.Select(Quote))}".TrimEnd();
-
-    private static string Quote(string text) => $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+        $"{(NeedsRoot && throughSudo ? "sudo -n " : "")}sh -c {ShellWord.Quote(ReadResource(Name))} gantry {string.Join(' ', arguments.Select(ShellWord.Quote))}".TrimEnd();
 }

@@ -37,7 +37,10 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// <summary>The caller's IP address; <c>local</c> for the server's socket.</summary>
     public string? Address { get; init; }
 
-    public Actor Actor => new(Name, Address);
+    /// <inheritdoc cref="ClusterEvent.Token"/>
+    public string? Token { get; init; }
+
+    public Actor Actor => new(Name, Address) { Token = Token };
 
     /// <summary>The stack to which <see cref="Access"/> is limited; null for the whole cluster.</summary>
     public string? Stack { get; init; }
@@ -175,8 +178,5 @@ internal sealed record Caller(string Name, AccessLevel Access)
 
     // Quote the values: they come from the caller, and an administrator will paste the hint into a shell.
     private static string FormatOptions(string option, List<Privilege> denied) =>
-        string.Join(
-            ' ',
-            denied.Select(p => $"{option} '{p.Rule.Replace("'", "'\\''", StringComparison.Ordinal)}'").Distinct()
-        );
+        string.Join(' ', denied.Select(p => $"{option} {ShellWord.Quote(p.Rule)}").Distinct());
 }

@@ -14,4 +14,8 @@ public sealed record ActivityItem(
     string? Stack,
     IReadOnlyList<string> Difference,
     string? Page
-);
+)
+{
+    /// <summary>The name of the token or access key with which a program acted for the actor; otherwise null.</summary>
+    public string? Token { get; init; }
+}

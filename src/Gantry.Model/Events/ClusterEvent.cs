@@ -21,6 +21,10 @@ public sealed record ClusterEvent(DateTimeOffset At, string Type, string Message
     /// <summary>The IP address of the requester; <c>local</c> for the server's socket.</summary>
     public string? Address { get; init; }
 
+    /// <summary>The name of the token or access key with which a program acted for <see cref="Actor"/>; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Token { get; init; }
+
     /// <summary>The deployment that the change has begun; null if there is none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DeploymentId? DeploymentId { get; init; }

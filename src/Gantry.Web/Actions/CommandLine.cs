@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using Gantry.Model.Services;
 
 namespace Gantry.Web.Actions;
 
@@ -51,6 +52,6 @@ public sealed class CommandLine(int literalLength, int formattedCount)
     private static string Quote(string text)
     {
         var isPlain = text.Length > 0 && text.All(c => char.IsAsciiLetterOrDigit(c) || PlainSymbols.Contains(c));
-        return isPlain ? text : $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+        return isPlain ? text : ShellWord.Quote(text);
     }
 }

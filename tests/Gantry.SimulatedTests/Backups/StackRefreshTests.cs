@@ -42,6 +42,25 @@ public sealed class StackRefreshTests
     }
 
     [Fact]
+    public async Task Both_stacks_learn_of_a_refresh_but_not_of_the_volumes_of_the_other()
+    {
+        await using var cluster = await StartAsync();
+
+        await cluster.RunAsync(Accepted);
+
+        var (prod, staging) = (await ListRestoresAsync("prod"), await ListRestoresAsync("staging"));
+        Assert.DoesNotContain("staging", Assert.Single(prod), StringComparison.Ordinal);
+        Assert.Contains("staging_data", Assert.Single(staging), StringComparison.Ordinal);
+
+        async Task<IEnumerable<string>> ListRestoresAsync(string stack)
+        {
+            var viewer = await PageUser.CreateAsync(cluster, $"reads-{stack}", $"viewer:{stack}");
+            var activity = await viewer.GetAsync(EventApi.ListActivity);
+            return activity.Items.Where(item => item.Type == "backup.restore_started").Select(item => item.Message);
+        }
+    }
+
+    [Fact]
     public async Task Only_generated_secrets_are_copied_and_the_refresh_can_be_repeated()
     {
         await using var cluster = await StartAsync();

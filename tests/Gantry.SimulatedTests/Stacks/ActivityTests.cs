@@ -37,6 +37,19 @@ public sealed class ActivityTests
     }
 
     [Fact]
+    public async Task A_deploy_with_a_token_names_the_token_beside_its_user()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.RunAsync("user create ana --role admin --no-password");
+        cluster.Client["GANTRY_TOKEN"] = (await cluster.RunAsync("token create pipeline --user ana")).Out.Trim();
+
+        await cluster.DeployAsync("shop", "services: {web: {image: 'sim:v1'}}");
+
+        var deploy = (await ListAsync(new PageUser(cluster), "pipeline"))[0];
+        Assert.Equal(("stack.deployed", "ana", "pipeline"), (deploy.Type, deploy.Actor, deploy.Token));
+    }
+
+    [Fact]
     public async Task A_viewer_finds_no_hidden_value_also_after_its_revision_is_gone()
     {
         await using var cluster = await TestCluster.StartAsync();

@@ -46,6 +46,9 @@ public sealed class StatusReportTests
             found.Stacks[0].Services.Select(service => (service.State, service.DisplayState)).Single()
         );
         Assert.Matches(@"web +down +0/1", (await cluster.RunAsync("status wiki")).Out);
+
+        await admin.ReviewAsync(PageUser.ToRequest(none.Conditions.Single(item => item.Stack == "wiki").Action));
+        Assert.Equal("Uncordon one", none.Conditions.Single(item => item.Stack == "wiki").Action?.Label);
     }
 
     [Fact]
@@ -87,7 +90,7 @@ public sealed class StatusReportTests
 
         Assert.Equal(
             StackApi.RollBack.Bind("shop").Path,
-            (await admin.GetAsync(StackApi.GetStatus)).Conditions[0].Action?.Path
+            Assert.Single((await admin.GetAsync(StackApi.GetStatus)).Conditions).Action?.Path
         );
         Assert.All((await viewer.GetAsync(StackApi.GetStatus)).Conditions, condition => Assert.Null(condition.Action));
         var alert = (await viewer.GetAsync(NotificationApi.ListAlerts)).Items[0];

@@ -53,7 +53,10 @@ internal sealed class ActivityItemMapper
             happened.Stack,
             CompareRevisions(state, deployment) ?? happened.Difference ?? [],
             deployment is null ? FindPage(state, happened) : $"deployments/{deployment.Id}"
-        );
+        )
+        {
+            Token = happened.Token,
+        };
     }
 
     /// <returns>Null unless both revisions are still stored. Only then can their values be masked.</returns>

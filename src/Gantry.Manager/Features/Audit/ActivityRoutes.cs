@@ -39,7 +39,7 @@ internal sealed class ActivityRoutes(StateStore store, ActivityLog log) : IApiRo
             EventApi.ListActivity,
             "Returns what users and commits did, newest first, with what each has changed.",
             ListAsync,
-            ("q", "Only return items that have each of these words in their actor, message or difference."),
+            ("q", "Only return items that have each of these words in their actor, token, message or difference."),
             ("stack", "Only return items of this stack."),
             ("before", "Only return items that are older than the one with this ID."),
             ("limit", $"Maximum number of items to return ({DefaultLimit} by default, at most {MaxLimit}).")
@@ -79,7 +79,7 @@ internal sealed class ActivityRoutes(StateStore store, ActivityLog log) : IApiRo
 
     private static bool Matches(ActivityItem item, string[] words)
     {
-        var text = string.Join('\n', [item.Actor, item.Message, .. item.Difference]);
+        var text = string.Join('\n', [item.Actor, item.Token, item.Message, .. item.Difference]);
         return Array.TrueForAll(words, word => text.Contains(word, StringComparison.OrdinalIgnoreCase));
     }
 }

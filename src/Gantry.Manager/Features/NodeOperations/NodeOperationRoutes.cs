@@ -73,7 +73,7 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
         );
         if (request.WantsReview)
             request.Announce(RebootHandler.Review(state, state.ResolveNode(name), time.GetUtcNow()));
-        request.ReportProgressOf(item.Id);
+        request.ReportOperationProgress(item.Id);
         return item;
     }
 
@@ -89,7 +89,7 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
         request.Announce(
             new ChangeReview(onlyReads ? ChangeRisk.None : ChangeRisk.Disruption, [$"{subject} starts again."])
         );
-        request.ReportProgressOf(operation.Id);
+        request.ReportOperationProgress(operation.Id);
     }
 
     private static void AnnounceCancel(MutatingApiRequest request, NodeOperation operation, string subject) =>

@@ -19,7 +19,7 @@ internal static class OperationProgress
         [NodeOperationType.Reboot] = "The reboot of node",
     };
 
-    public static void ReportProgressOf(this MutatingApiRequest request, int operation) =>
+    public static void ReportOperationProgress(this MutatingApiRequest request, int operation) =>
         request.ReportProgressAt(OperationApi.GetProgress.Bind($"{operation}"));
 
     public static ChangeProgress Read(Snapshot state, NodeOperation requested, Caller caller, DateTimeOffset now)

@@ -146,7 +146,7 @@ internal sealed class ResourceRoutes(StateStore store, SharedVolumeHandler volum
         );
         request.Announce(review);
         if (item.Batch is { } batch)
-            request.ReportProgressOf(batch);
+            request.ReportOperationProgress(batch);
         return item;
     }
 

@@ -127,7 +127,7 @@ internal static class RestoreComparison
             foreach (var image in RegistryQueries.GetPinnedImages(service.Container, identity))
             {
                 if (state.IsIncomplete(image, hasBlob))
-                    yield return $"Image {image} of {service.FullName} is not in the backup. Unless a node still has it, push or build it again.";
+                    yield return $"Image {image} of {service.FullName} is not in the backup. Unless a node still has it, build it again, or send it with: gantry image push";
             }
         }
     }

@@ -44,7 +44,7 @@ internal sealed class FailoverRoutes(
                 var plan = await FailOverAsync(request);
                 var review = ChangeReview.Destructive(request.Http.GetRouteText("volume"), plan.Effects);
                 request.Announce(review with { Tag = $"{plan.Volumes[0].DataFrom:O}" });
-                request.ReportProgressOf(plan.Batch);
+                request.ReportOperationProgress(plan.Batch);
                 return plan;
             }
         );

@@ -6,6 +6,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
@@ -21,9 +22,15 @@ internal static class StatusConditions
             .Where(condition => condition.Type == ConditionType.ReleaseFailed)
             .Select(condition => condition.Stack)
             .ToHashSet();
+        var crashing = derived
+            .Where(condition => condition.Type == ConditionType.CrashLoop)
+            .Select(condition => condition.Subject)
+            .ToHashSet();
         IEnumerable<Condition?> all =
         [
-            .. derived.Select(condition => ApplyDeployment(state, condition)),
+            .. derived
+                .Where(condition => !(IsSymptomOfCrashes(condition) && crashing.Contains(condition.Subject)))
+                .Select(condition => ApplyDeployment(state, condition)),
             .. stacks
                 .Where(stack => !failedReleases.Contains(stack.Name))
                 .Select(stack => FindFailedDeployment(state, stack)),
@@ -41,6 +48,11 @@ internal static class StatusConditions
                 ),
         ];
     }
+
+    private static bool IsSymptomOfCrashes(Condition condition) =>
+        condition
+            is { Type: ConditionType.FrequentRestarts }
+                or { Type: ConditionType.ServiceDegraded, Reason: ConditionReason.TasksNotReady };
 
     /// <returns>Null for tasks that a running deployment is still starting.</returns>
     private static Condition? ApplyDeployment(Snapshot state, Condition condition)
@@ -130,18 +142,38 @@ internal static class StatusConditions
         if (condition.Stack is not { } stack || caller.GetAccessLevel(stack) < AccessLevel.Write)
             return null;
 
+        var isOperator = caller is { Access: >= AccessLevel.Operate, Stack: null };
+        if (
+            condition.Reason == ConditionReason.Unschedulable
+            && isOperator
+            && FindCordonedNode(state, stack) is { } node
+        )
+            return NodeApi
+                .Update.Bind(node.Name, new NodeUpdateRequest(NodeAvailability.Active))
+                .ToAction($"Uncordon {node.Name}");
+
         return condition.Type switch
         {
             ConditionType.CrashLoop or ConditionType.RequestsFailing when CanRollBack(state, stack) => StackApi
                 .RollBack.Bind(stack)
                 .ToAction($"Roll {stack} back"),
             ConditionType.JobFailed => JobApi.Run.Bind(condition.Subject).ToAction("Run again"),
-            ConditionType.BackupFailed when caller.Access >= AccessLevel.Operate && caller.Stack is null => BackupApi
+            ConditionType.BackupFailed when isOperator => BackupApi
                 .Run.Bind(new RunBackupRequest(condition.Subject, NoPin: true))
                 .ToAction("Back up now"),
             _ => null,
         };
     }
+
+    /// <returns>A node that takes no tasks, if it has data of the stack or no other node takes any.</returns>
+    private static Node? FindCordonedNode(Snapshot state, string stack) =>
+        state.Nodes.FirstOrDefault(node =>
+            node is { State: NodeState.Ready, Availability: not NodeAvailability.Active, HasNoWorker: false }
+            && (
+                !state.Nodes.Any(other => other.TakesTasks)
+                || state.Volumes.Any(volume => volume.Stack == stack && volume.FindHome(node.Id) is not null)
+            )
+        );
 
     // A stack that has returned by itself already runs the revision that a rollback would choose.
     private static bool CanRollBack(Snapshot state, string name) =>

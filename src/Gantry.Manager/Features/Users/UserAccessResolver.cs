@@ -25,6 +25,11 @@ internal static class UserAccessResolver
             CrossStackRules = allowance?.CrossStackRules ?? [],
             Credential = credential.Id,
             IsLimited = credential.Roles.Count > 0,
+            Token =
+                credential.Purpose is CredentialPurpose.Job or CredentialPurpose.Automation
+                && credential.Name != user.Name
+                    ? credential.Name
+                    : null,
             IsBrowser = credential.Kind == CredentialKind.Session,
         };
     }

@@ -104,7 +104,7 @@ internal sealed class VolumeHomeRoutes(
         if (request.WantsReview)
             request.Announce(VolumeReviews.ForMove(store.Current, item));
         if (item.Move is { Message: null } move)
-            request.ReportProgressOf(move.Operation);
+            request.ReportOperationProgress(move.Operation);
         return item;
     }
 

@@ -1,5 +1,6 @@
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Model.Users;
 using Gantry.Testing;
 using Gantry.Testing.Cli;
 using Gantry.UnitTests.WorkerLink;
@@ -171,6 +172,23 @@ public sealed class RemoteClientTests
         await RunAsync(copy, "token revoke admin --context here");
 
         await RunAsync(copy, "token ls --context here", ExitCode.Unauthorised);
+    }
+
+    [Fact]
+    public async Task A_token_reaches_a_server_that_was_set_up_again_although_a_context_has_its_earlier_CA()
+    {
+        await using var earlier = await LinkRig.StartAsync();
+        await using var rig = await LinkRig.StartAsync();
+        using var home = new TempFolder();
+        var client = CreateClient(rig, home);
+        var token = (await RunAsync(client, "token create ci --role viewer --context here")).Out.Trim();
+        var locator = new ClusterLocator(rig.Authority.Fingerprint, [GetAddress(rig)]);
+        CliContextFileEntry stale = new("here", locator.Addresses, earlier.Token, earlier.Authority.CertificatePem);
+        new CliContextFile(Path.Combine(home.Path, "config.yaml")).Update(_ => new("here", [stale]));
+
+        client["GANTRY_TOKEN"] = token.Split(ClusterLocator.Separator)[0] + locator.ToSuffix();
+
+        await RunAsync(client, "stack ls");
     }
 
     [Fact]

@@ -59,7 +59,7 @@ internal sealed class DumpLoadRoutes(
             request.Aborted
         );
         request.Announce(Review(state, backup, service, task, body.Command));
-        request.ReportProgressOf(item.Id);
+        request.ReportOperationProgress(item.Id);
         return item;
     }
 

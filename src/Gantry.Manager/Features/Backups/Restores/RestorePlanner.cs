@@ -98,16 +98,31 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
                 .Where(o => o.Type == NodeOperationType.MaintainRepository)
         )
             RepositoryMaintenanceHandler.Postpone(change, other);
-        change.RecordEvent(
-            BackupEventType.RestoreStarted,
-            $"{change.Actor} started to restore {string.Join(", ", volumes.Select(v => $"{v.Name} from backup {v.Backup}"))}.",
-            selections[0].Backup.Stack
-        );
+        RecordStart(change, selections[0].Backup.Stack, volumes);
         var plan = new RestorePlan(batch.Id, volumes, [])
         {
             Effects = RestoreReviews.ListEffects(state, volumes, request.Path),
         };
         return RestoreWarning.AddAll(plan, warnings);
+    }
+
+    // A role in one stack must not learn the names of another's volumes, so each stack gets an event of its own.
+    private static void RecordStart(ChangeContext change, string origin, List<RestoredVolume> volumes)
+    {
+        var byStack = volumes.ToLookup(volume => change.Tx.State.FindVolume(volume.Name)?.Stack ?? origin);
+        foreach (var own in byStack)
+            change.RecordEvent(
+                BackupEventType.RestoreStarted,
+                $"{change.Actor} started to restore {string.Join(", ", own.Select(v => $"{v.Name} from backup {v.Backup}"))}.",
+                own.Key
+            );
+
+        if (!byStack.Contains(origin))
+            change.RecordEvent(
+                BackupEventType.RestoreStarted,
+                $"{change.Actor} started to restore backup {string.Join(", ", volumes.Select(v => v.Backup).Distinct())} into another stack.",
+                origin
+            );
     }
 
     private static RestorePlan Guard(ChangeContext change, RestorePlan plan, Danger danger, RequestContext call)

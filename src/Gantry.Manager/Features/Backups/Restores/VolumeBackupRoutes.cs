@@ -96,7 +96,7 @@ internal sealed class VolumeBackupRoutes(
         var plan = await store.UpdateAsync(tx => Enqueue(tx, request, body, tag), request.IsDryRun, request.Aborted);
         if (request.WantsReview)
             request.Announce(RestoreReviews.Create(store.Current, body, plan));
-        request.ReportProgressOf(plan.Batch);
+        request.ReportOperationProgress(plan.Batch);
         return plan;
     }
 

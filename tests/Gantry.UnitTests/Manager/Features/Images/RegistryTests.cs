@@ -350,6 +350,7 @@ public sealed class RegistryTests : IAsyncLifetime
         Assert.Equal([Image], images.Where(image => image.IsIncomplete).Select(image => image.Reference).Distinct());
         Assert.Contains(RestoreComparison.Compare(_rig.Store.Current, _rig.Blobs.Contains)!.Differences, difference =>
             difference.Contains("is not in the backup", StringComparison.Ordinal)
+            && difference.Contains("gantry image push", StringComparison.Ordinal)
         );
     }
 
