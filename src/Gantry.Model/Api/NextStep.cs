@@ -11,6 +11,10 @@ public sealed record NextStep(string Text, string Command)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public NextAction? Action { get; init; }
 
+    /// <summary>A step that would avoid the harm of <see cref="Action"/>; null if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public NextAction? Alternative { get; init; }
+
     public override string ToString() => $"{Text}: {Command}";
 }
 

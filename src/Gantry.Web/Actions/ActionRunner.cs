@@ -45,10 +45,10 @@ public sealed class ActionRunner(GantryApiClient api, ActionTracker tracker, Nav
             }
             catch (ApiException ex)
             {
-                if (!await AskAsync(new(action) { Refusal = ex }) || ex.NextStep?.Action is not { } step)
+                if (await ChooseNextStepAsync(action, ex) is not var (step, command))
                     return null;
 
-                var result = await TakeAsync(step, ex.NextStep.Command);
+                var result = await TakeAsync(step, command);
                 if (!step.IsPreparation)
                     return IsSameRoute(step, request) ? result : null;
                 if (result is null || !await result.Succeeds)
@@ -99,6 +99,15 @@ public sealed class ActionRunner(GantryApiClient api, ActionTracker tracker, Nav
             return false;
 
         return review.Risk != ChangeRisk.None || action.AlwaysAsks;
+    }
+
+    /// <returns>Null if the user has only closed the refusal.</returns>
+    private async Task<(NextAction Step, string? Command)?> ChooseNextStepAsync(UserAction action, ApiException refusal)
+    {
+        var question = new ActionQuestion(action) { Refusal = refusal };
+        if (!await AskAsync(question) || refusal.NextStep is not { Action: { } step } next)
+            return null;
+        return question.TakesAlternative ? (next.Alternative!, null) : (step, next.Command);
     }
 
     private async Task<ActionResult?> ReviewAndSendAsync(UserAction action, ApiRequest<NoContent> request)

@@ -61,6 +61,18 @@ public sealed class StackRefreshTests
     }
 
     [Fact]
+    public async Task The_review_of_a_restore_corrects_a_path_as_the_container_sees_it()
+    {
+        await using var cluster = await StartAsync();
+
+        var review = await new PageUser(cluster).ReviewAsync(
+            BackupApi.Restore.Bind(new RestoreBackupRequest("prod_data") { Path = "/data/owner" })
+        );
+
+        Assert.Contains(review.Effects, effect => effect.EndsWith("has the path owner.", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Only_generated_secrets_are_copied_and_the_refresh_can_be_repeated()
     {
         await using var cluster = await StartAsync();

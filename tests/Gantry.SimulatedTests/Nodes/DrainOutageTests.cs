@@ -1,4 +1,7 @@
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
+using Gantry.Model.Api;
+using Gantry.Model.Nodes;
 using Gantry.SimulatedTests.Simulation;
 
 namespace Gantry.SimulatedTests.Nodes;
@@ -11,6 +14,25 @@ public sealed class DrainOutageTests
           agent: {image: 'sim:runs', deploy: {mode: global}}
           web: {image: 'sim:runs'}
         """;
+
+    [Fact]
+    public async Task A_refused_drain_offers_to_move_the_volume_and_is_accepted_after_that()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.DeployAsync(
+            "shop",
+            "services: {db: {image: 'sim:runs', volumes: ['data:/data']}}\nvolumes: {data: {}}"
+        );
+        var (admin, home) = (new PageUser(cluster), cluster.RunningContainers("shop_db").Single().Node.Name);
+        var drain = NodeApi.Update.Bind(home, new NodeUpdateRequest(NodeAvailability.Drain));
+
+        await admin.FollowAsync(
+            PageUser.ToRequest((await admin.GetRefusalAsync(drain.AsReview())).NextStep?.Alternative)
+        );
+
+        await admin.GetAsync(drain);
+        Assert.NotEqual(home, cluster.RunningContainers("shop_db").Single().Node.Name);
+    }
 
     [Theory]
     [InlineData(Stateless, "shop_agent, shop_web")]

@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.State;
@@ -112,9 +113,20 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
             throw ApiProblemFactory
                 .CreateRefused($"{plan.Outage} {DescribeRefusal(plan, node.Name)}".Trim())
                 .WithNextStep(
-                    NextSteps.ForceDrain(node.Name, hasVolumes: plan is { OtherObstacle: null, Volumes: [_, ..] })
+                    NextSteps.ForceDrain(node.Name, hasVolumes: plan is { OtherObstacle: null, Volumes: [_, ..] }) with
+                    {
+                        Alternative = FindMove(plan),
+                    }
                 );
     }
+
+    private static NextAction? FindMove(DrainPlan plan) =>
+        plan.Volumes.FirstOrDefault(volume => volume.Target is not null) is { Name: var name, Target: { } target }
+            ? VolumeApi.Move.Bind(name, new(target)).ToAction($"Move {name} to {target}") with
+            {
+                IsPreparation = true,
+            }
+            : null;
 
     private static string DescribeRefusal(DrainPlan plan, string node)
     {

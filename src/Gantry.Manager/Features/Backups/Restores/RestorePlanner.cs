@@ -85,7 +85,9 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
             throw ApiProblemFactory.CreateRefused(
                 $"Several nodes had data of their own in volume {twice}. Restore their backups one by one, by ID and with --node."
             );
-        warnings.AddRange(DescribeMoments(selections));
+        warnings.AddRange(
+            DescribeMoments(selections).Concat(DescribeContainerPath(state, selections[0], request.Path))
+        );
         if (state.FindStack(request.Target) is not null)
             warnings.AddRange(DescribeOmitted(state, request.Target, selections));
 
@@ -326,6 +328,19 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, DataKeyC
         )
             yield return new($"{shrink}", $"To use the larger one: gantry backup restore {larger.Id}{options}");
     }
+
+    private static IEnumerable<RestoreWarning> DescribeContainerPath(
+        Snapshot state,
+        BackupSelection selection,
+        string? path
+    ) =>
+        from service in state.GetServices(selection.Backup.Stack)
+        from mount in service.Container.Mounts
+        where selection.Snapshots.Exists(snapshot => snapshot.Volume == mount.Source)
+        where $"/{path}".StartsWith($"{mount.Target}/", StringComparison.Ordinal)
+        select new RestoreWarning(
+            $"The path counts from the volume's root. The file that {service.FullName} sees as /{path} has the path {path![mount.Target.Length..]}."
+        );
 
     private static string DescribeRestart(string path) =>
         $"If /{path} exists, the tasks that use the volume are stopped while it is replaced. Otherwise they keep running: restart a program that still has the deleted file open.";
