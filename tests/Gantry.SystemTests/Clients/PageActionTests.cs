@@ -105,7 +105,7 @@ public sealed class PageActionTests : PageTest
             if (await field.InputValueAsync() is "")
                 await field.FillAsync(
                     isNumber ? "8080"
-                    : label.Contains("image", StringComparison.Ordinal) ? "localhost/probe"
+                    : label.Contains("image", StringComparison.Ordinal) ? "busybox:1.36"
                     : "probe"
                 );
         }

@@ -383,7 +383,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
                     .Output.Split('\n')
                     .Any(line =>
                         line.Contains("The health check failed", StringComparison.Ordinal)
-                        && !line.Contains("  running  ", StringComparison.Ordinal)
+                        && line.Contains("  failed  ", StringComparison.Ordinal)
                     ),
             Eventually.WaitTimeout,
             "the update has failed",

@@ -182,11 +182,15 @@ public sealed class RemoteClientTests
         using var home = new TempFolder();
         var client = CreateClient(rig, home);
         var token = (await RunAsync(client, "token create ci --role viewer --context here")).Out.Trim();
-        var locator = new ClusterLocator(rig.Authority.Fingerprint, [GetAddress(rig)]);
-        CliContextFileEntry stale = new("here", locator.Addresses, earlier.Token, earlier.Authority.CertificatePem);
+        CliContextFileEntry stale = new(
+            "here",
+            [GetAddress(rig), .. ClusterLocator.FromToken(token)!.Addresses],
+            earlier.Token,
+            earlier.Authority.CertificatePem
+        );
         new CliContextFile(Path.Combine(home.Path, "config.yaml")).Update(_ => new("here", [stale]));
 
-        client["GANTRY_TOKEN"] = token.Split(ClusterLocator.Separator)[0] + locator.ToSuffix();
+        client["GANTRY_TOKEN"] = token;
 
         await RunAsync(client, "stack ls");
     }
