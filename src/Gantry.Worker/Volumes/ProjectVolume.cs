@@ -77,7 +77,7 @@ internal sealed class ProjectVolume(VolumeFolder folder)
     {
         using var parent = FolderHandle.Open(_parent);
         if (parent.FindStatus(FileName) is null)
-            parent.CreateFile(FileName);
+            parent.CreateFile(FileName)?.Dispose();
     }
 
     /// <summary>

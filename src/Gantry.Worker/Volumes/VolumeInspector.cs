@@ -91,7 +91,7 @@ internal static class VolumeInspector
         long bytes = 0,
             modifiedAt = 0;
         using var root = folder.OpenData();
-        FolderScanner.Scan(
+        FolderScanner.ScanStatus(
             root,
             file =>
             {

@@ -59,7 +59,7 @@ internal sealed class BackupIndex
     public static List<IndexedFile> ListSettled(FolderHandle root, CancellationToken ct)
     {
         List<IndexedFile> files = [];
-        FolderScanner.Scan(
+        FolderScanner.ScanStatus(
             root,
             file =>
             {

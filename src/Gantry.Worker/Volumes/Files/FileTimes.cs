@@ -32,11 +32,13 @@ internal static class FileTimes
     }
 
     /// <param name="flushedAt">The result of <see cref="Flush"/>.</param>
-    /// <returns>The <see cref="FolderDigest"/>; null if an entry has changed since then, or may change unnoticed.</returns>
+    /// <returns>A digest of the names and the status of all entries; null if an entry has changed since then, or may change unnoticed.</returns>
     public static UInt128? FindSettledDigest(FolderHandle root, long flushedAt, CancellationToken ct)
     {
         var (digest, isSettled) = (new FolderDigest(), true);
-        FolderScanner.Scan(
+
+        // A change of a link or an extended attribute shows in the ctime.
+        FolderScanner.ScanStatus(
             root,
             file =>
             {

@@ -55,13 +55,18 @@ internal sealed class FolderHandle : IDisposable
         return null;
     }
 
-    public void CreateFile(string name)
+    /// <returns>The file, open for reading and writing; null if there is an entry of this name.</returns>
+    public SafeFileHandle? CreateFile(string name)
     {
         var flags = LibC.OpenCreateNew | LibC.OpenReadWrite | LibC.OpenCloseOnExec;
         var descriptor = LibC.OpenAt(Handle, LibC.ToBytes(name), flags, OwnerReadWrite);
-        LibC.Check(descriptor, "create", name);
-        new SafeFileHandle(descriptor, ownsHandle: true).Dispose();
+        if (descriptor >= 0)
+            return new SafeFileHandle(descriptor, ownsHandle: true);
+        return LibC.LastError == LibC.Exists ? null : throw LibC.CreateException("create", name);
     }
+
+    /// <summary>Most files have none, and asking an open file is several times faster than <see cref="ReadAttributes"/>.</summary>
+    public static bool MayHaveAttributes(SafeFileHandle file) => LibC.ListAttributes(file, [], size: 0) != 0;
 
     /// <returns>Null if there is no such entry.</returns>
     public FileStatus? FindStatus(string name)

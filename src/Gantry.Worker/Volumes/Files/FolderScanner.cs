@@ -16,11 +16,18 @@ internal sealed class FolderScanner
     private readonly Action<ScannedFile> _visit;
     private readonly CancellationToken _ct;
 
-    private FolderScanner(Action<ScannedFile> visit, CancellationToken ct) => (_visit, _ct) = (visit, ct);
+    private readonly bool _opensEntries;
+
+    private FolderScanner(Action<ScannedFile> visit, bool opensEntries, CancellationToken ct) =>
+        (_visit, _opensEntries, _ct) = (visit, opensEntries, ct);
 
     /// <exception cref="IOException">An entry cannot be read, or folders are nested too deeply.</exception>
     public static void Scan(FolderHandle root, Action<ScannedFile> visit, CancellationToken ct) =>
-        new FolderScanner(visit, ct).VisitFolder(root, "", depth: 0);
+        new FolderScanner(visit, opensEntries: true, ct).VisitFolder(root, "", depth: 0);
+
+    /// <summary>Like <see cref="Scan"/>, with one system call for each entry: without content, link texts and extended attributes.</summary>
+    public static void ScanStatus(FolderHandle root, Action<ScannedFile> visit, CancellationToken ct) =>
+        new FolderScanner(visit, opensEntries: false, ct).VisitFolder(root, "", depth: 0);
 
     private void VisitFolder(FolderHandle folder, string path, int depth)
     {
@@ -62,23 +69,36 @@ internal sealed class FolderScanner
             return;
         }
 
+        if (!_opensEntries)
+            _visit(new ScannedFile(Describe(path, status), status, Content: null));
+        else if (!TryVisitOpen(folder, name, path, status))
+            return;
+
+        if (isLinked)
+            _firstLinks[(status.FileSystem, status.Inode)] = path;
+    }
+
+    /// <returns>False if the entry was removed or replaced.</returns>
+    private bool TryVisitOpen(FolderHandle folder, string name, string path, FileStatus status)
+    {
         using var content = status.Type == FileEntryType.File ? folder.OpenFile(name, isWritable: false) : null;
         var target = status.Type == FileEntryType.SymbolicLink ? folder.ReadLink(name) : "";
         if (target is null || (content is null && status.Type == FileEntryType.File))
-            return;
-        if (isLinked)
-            _firstLinks[(status.FileSystem, status.Inode)] = path;
+            return false;
+
+        var attributes = content is null || FolderHandle.MayHaveAttributes(content) ? folder.ReadAttributes(name) : [];
         _visit(
             new ScannedFile(
                 Describe(path, status) with
                 {
                     LinkTarget = target,
-                    Attributes = folder.ReadAttributes(name),
+                    Attributes = attributes,
                 },
                 status,
                 content
             )
         );
+        return true;
     }
 
     private static FileEntry Describe(string path, FileStatus status) =>

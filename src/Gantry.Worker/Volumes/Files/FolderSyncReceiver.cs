@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
+using Gantry.Host.Files;
 using Gantry.Model.Volumes;
 using Microsoft.Win32.SafeHandles;
 
@@ -40,22 +41,20 @@ internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
         return isVerified;
     }
 
-    public void Dispose() => _file?.Dispose();
+    public void Dispose() => Close();
 
     private void Apply(FolderSyncOperation operation, BinaryReader reader)
     {
         switch (operation)
         {
             case FolderSyncOperation.Create:
-                _writer.Create(FileEntry.Read(reader));
+                Create(FileEntry.Read(reader));
                 break;
             case FolderSyncOperation.OpenFile:
-                _file?.Dispose();
-                _file = _writer.OpenFile(_path = reader.ReadString());
-                RandomAccess.SetLength(_file, reader.ReadInt64());
+                RandomAccess.SetLength(Open(reader.ReadString()), reader.ReadInt64());
                 break;
             case FolderSyncOperation.SetMetadata:
-                _writer.SetMetadata(FileEntry.Read(reader));
+                SetMetadata(FileEntry.Read(reader));
                 break;
             case FolderSyncOperation.Remove:
                 _writer.Remove(reader.ReadString());
@@ -64,6 +63,38 @@ internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
                 ApplyToRange(operation, reader.ReadInt64(), _block.AsSpan(0, reader.ReadInt32()), reader);
                 break;
         }
+    }
+
+    // A new file stays open for the content and the metadata that follow it.
+    private void Create(FileEntry entry)
+    {
+        Close();
+        if (entry.Type == FileEntryType.File)
+            _file = _writer.CreateFile(_path = entry.Path);
+        else
+            _writer.Create(entry);
+    }
+
+    private SafeFileHandle Open(string path)
+    {
+        if (path != _path)
+            Close();
+        return _file ??= _writer.OpenFile(_path = path);
+    }
+
+    private void SetMetadata(FileEntry entry)
+    {
+        if (_file is not null && entry.Path == _path)
+            _writer.SetMetadata(entry, _file);
+        else
+            _writer.SetMetadata(entry);
+        Close();
+    }
+
+    private void Close()
+    {
+        _file?.Dispose();
+        _file = null;
     }
 
     private void ApplyToRange(FolderSyncOperation operation, long offset, Span<byte> bytes, BinaryReader reader)

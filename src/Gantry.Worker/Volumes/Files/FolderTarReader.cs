@@ -26,9 +26,13 @@ internal sealed class FolderTarReader(Stream archive)
             while (ReadEntry() is var (entry, extents))
             {
                 ct.ThrowIfCancellationRequested();
-                writer.Create(entry);
                 if (entry.Type == FileEntryType.File)
-                    ExtractContent(writer, entry, extents);
+                {
+                    ExtractFile(writer, entry, extents);
+                    continue;
+                }
+
+                writer.Create(entry);
                 if (entry.Type == FileEntryType.Directory)
                     folders.Add(entry);
                 else if (entry.Type != FileEntryType.HardLink)
@@ -46,17 +50,19 @@ internal sealed class FolderTarReader(Stream archive)
         root.FlushFileSystem();
     }
 
-    private void ExtractContent(FolderWriter writer, FileEntry entry, List<FileExtent> extents)
+    private void ExtractFile(FolderWriter writer, FileEntry entry, List<FileExtent> extents)
     {
-        using var file = writer.OpenFile(entry.Path);
-        RandomAccess.SetLength(file, entry.Bytes);
+        using var file = writer.CreateFile(entry.Path);
+        if (extents is not [.., { Length: > 0 } last] || last.End != entry.Bytes)
+            RandomAccess.SetLength(file, entry.Bytes);
         foreach (var part in extents.SelectMany(e => e.Split(_buffer.Length)))
         {
             archive.ReadExactly(_buffer, 0, (int)part.Length);
             RandomAccess.Write(file, _buffer.AsSpan(0, (int)part.Length), part.Offset);
         }
 
-        ReadText(TarFormat.GetPadding(extents.Sum(e => e.Length)));
+        archive.ReadExactly(_buffer, 0, TarFormat.GetPadding(extents.Sum(e => e.Length)));
+        writer.SetMetadata(entry, file);
     }
 
     /// <returns>Null at the end. The data of the extents follows in the archive.</returns>
@@ -155,14 +161,14 @@ internal sealed class FolderTarReader(Stream archive)
             ? name[VolumeArchiveChecksum.Root.Length..].Trim('/')
             : throw new InvalidDataException($"The backup has the entry '{name}', which is outside of the volume.");
 
-    private static string ParseText(string field) => field.Split('\0')[0];
+    private static string ParseText(string field) => field.Split('\0', 2)[0];
 
     private static long ParseNumber(string field) =>
         field.Trim(' ', '\0') is { Length: > 0 } digits ? Convert.ToInt64(digits, 8) : 0;
 
     private string ReadText(int length)
     {
-        var bytes = new byte[length];
+        var bytes = length <= _buffer.Length ? _buffer.AsSpan(0, length) : new byte[length];
         archive.ReadExactly(bytes);
         return Encoding.Latin1.GetString(bytes);
     }

@@ -11,6 +11,8 @@ namespace Gantry.Worker.Volumes.Files;
 /// </summary>
 internal sealed class FolderTarWriter(Stream archive)
 {
+    private static readonly byte[] Zeros = new byte[TarFormat.BlockBytes];
+
     private readonly byte[] _buffer = new byte[1 << 17];
 
     /// <summary>
@@ -150,7 +152,10 @@ internal sealed class FolderTarWriter(Stream archive)
         SetNumber(TarFormat.DeviceMajor, entry.DeviceMajor);
         SetNumber(TarFormat.DeviceMinor, entry.DeviceMinor);
         header.AsSpan(TarFormat.Checksum).Fill((byte)' ');
-        SetText(TarFormat.Checksum, Convert.ToString(header.Sum(b => b), 8).PadLeft(6, '0') + '\0');
+        var sum = 0;
+        foreach (var value in header)
+            sum += value;
+        SetText(TarFormat.Checksum, Convert.ToString(sum, 8).PadLeft(6, '0') + '\0');
         archive.Write(header);
 
         void SetText(Range field, string text) =>
@@ -178,5 +183,5 @@ internal sealed class FolderTarWriter(Stream archive)
         }
     }
 
-    private void WritePadding(long length) => archive.Write(new byte[TarFormat.GetPadding(length)]);
+    private void WritePadding(long length) => archive.Write(Zeros, 0, TarFormat.GetPadding(length));
 }

@@ -17,17 +17,30 @@ internal sealed class FolderWriter(FolderHandle root)
     /// </summary>
     public void Create(FileEntry entry)
     {
+        if (entry.Type == FileEntryType.File)
+        {
+            CreateFile(entry.Path).Dispose();
+            return;
+        }
+
         var (parent, name) = OpenParent(entry.Path);
         using var folder = parent ?? throw CreateMissingParentException(entry.Path);
         if (entry.Type == FileEntryType.Directory && folder.FindStatus(name) is { Type: FileEntryType.Directory })
             return;
-        if (name == FolderHandle.Self)
-            throw new InvalidDataException("The root of a volume must be a folder.");
-        Remove(folder, name, depth: 0);
-        if (entry.Type == FileEntryType.File)
-            folder.CreateFile(name);
-        else
-            LibC.Check(CreateOther(folder, LibC.ToBytes(name), entry), "create", entry.Path);
+        MakeRoom(folder, name);
+        LibC.Check(CreateOther(folder, LibC.ToBytes(name), entry), "create", entry.Path);
+    }
+
+    /// <summary>Like <see cref="Create"/>, for a regular file, which it opens for reading and writing.</summary>
+    public SafeFileHandle CreateFile(string path)
+    {
+        var (parent, name) = OpenParent(path);
+        using var folder = parent ?? throw CreateMissingParentException(path);
+        if (folder.CreateFile(name) is { } file)
+            return file;
+
+        MakeRoom(folder, name);
+        return folder.CreateFile(name) ?? throw LibC.CreateException("create", path);
     }
 
     /// <summary>Opens a regular file for reading and writing.</summary>
@@ -56,6 +69,21 @@ internal sealed class FolderWriter(FolderHandle root)
             "set the time of",
             entry.Path
         );
+    }
+
+    /// <summary>The same for a regular file that is open, with fewer system calls.</summary>
+    public void SetMetadata(FileEntry entry, SafeFileHandle file)
+    {
+        if (entry.Attributes.Count > 0 || FolderHandle.MayHaveAttributes(file))
+        {
+            SetMetadata(entry);
+            return;
+        }
+
+        var (seconds, nanoseconds) = entry.ModifiedAt;
+        LibC.Check(LibC.SetOwner(file, entry.User, entry.Group), "set the owner of", entry.Path);
+        LibC.Check(LibC.SetMode(file, entry.Mode), "set the mode of", entry.Path);
+        LibC.Check(LibC.SetTimes(file, [seconds, nanoseconds, seconds, nanoseconds]), "set the time of", entry.Path);
     }
 
     /// <summary>Removes an entry with everything in it, if it exists.</summary>
@@ -111,6 +139,13 @@ internal sealed class FolderWriter(FolderHandle root)
             );
     }
 
+    private static void MakeRoom(FolderHandle folder, string name)
+    {
+        if (name == FolderHandle.Self)
+            throw new InvalidDataException("The root of a volume must be a folder.");
+        Remove(folder, name, depth: 0);
+    }
+
     private static void Remove(FolderHandle folder, string name, int depth)
     {
         var bytes = LibC.ToBytes(name);
@@ -156,10 +191,13 @@ internal sealed class FolderWriter(FolderHandle root)
         if (path.Length == 0)
             return (root.OpenFolder(FolderHandle.Self), FolderHandle.Self);
         var names = path.Split('/');
-        if (names.Any(name => name is "" or "." or ".." || name.Any(c => c is '\0' or > '\u00ff')))
+        if (
+            Array.Exists(names, name => name is "" or "." or "..")
+            || path.AsSpan().ContainsAnyExceptInRange('\u0001', '\u00ff')
+        )
             throw new InvalidDataException($"'{path}' is not a valid path in a volume.");
-        var folder = root.OpenFolder(FolderHandle.Self);
-        foreach (var name in names[..^1])
+        var folder = root.OpenFolder(names is [var first, _, ..] ? first : FolderHandle.Self);
+        foreach (var name in names[..^1].Skip(1))
         {
             using var parent = folder;
             folder = parent?.OpenFolder(name);

@@ -13,6 +13,7 @@ internal static partial class LibC
 {
     public const int NoEntry = 2;
     public const int NoDeviceOrAddress = 6;
+    public const int Exists = 17;
     public const int NotADirectory = 20;
     public const int IsADirectory = 21;
     public const int InvalidArgument = 22;
@@ -131,6 +132,15 @@ internal static partial class LibC
 
     [LibraryImport(Library, EntryPoint = "fchmodat", SetLastError = true)]
     public static partial int SetMode(SafeFileHandle folder, byte[] name, int mode, int flags);
+
+    [LibraryImport(Library, EntryPoint = "fchown", SetLastError = true)]
+    public static partial int SetOwner(SafeFileHandle file, uint user, uint group);
+
+    [LibraryImport(Library, EntryPoint = "fchmod", SetLastError = true)]
+    public static partial int SetMode(SafeFileHandle file, int mode);
+
+    [LibraryImport(Library, EntryPoint = "flistxattr", SetLastError = true)]
+    public static partial nint ListAttributes(SafeFileHandle file, Span<byte> buffer, nuint size);
 
     [LibraryImport(Library, EntryPoint = "utimensat", SetLastError = true)]
     public static partial int SetTimes(SafeFileHandle folder, byte[] name, ReadOnlySpan<long> times, int flags);
