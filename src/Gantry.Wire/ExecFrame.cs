@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using Gantry.Model.Api;
 
@@ -15,10 +16,11 @@ public readonly record struct ExecFrame(ExecChannel Channel, ReadOnlyMemory<byte
 
     public async ValueTask WriteToAsync(Stream stream, CancellationToken ct)
     {
-        var bytes = new byte[HeaderLength + Payload.Length];
-        bytes[0] = (byte)Channel;
-        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(1), Payload.Length);
-        Payload.CopyTo(bytes.AsMemory(HeaderLength));
+        using var buffer = MemoryPool<byte>.Shared.Rent(HeaderLength + Payload.Length);
+        var bytes = buffer.Memory[..(HeaderLength + Payload.Length)];
+        bytes.Span[0] = (byte)Channel;
+        BinaryPrimitives.WriteInt32BigEndian(bytes.Span[1..], Payload.Length);
+        Payload.CopyTo(bytes[HeaderLength..]);
         await stream.WriteAsync(bytes, ct);
         await stream.FlushAsync(ct);
     }
@@ -38,7 +40,7 @@ public readonly record struct ExecFrame(ExecChannel Channel, ReadOnlyMemory<byte
             throw new WorkerConnectionException(
                 $"The exec stream contains a frame of {length} bytes, which exceeds the limit of {MaxPayload}."
             );
-        var payload = new byte[length];
+        var payload = GC.AllocateUninitializedArray<byte>(length);
         await stream.ReadExactlyAsync(payload, ct);
         return new ExecFrame((ExecChannel)header[0], payload);
     }

@@ -112,7 +112,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
     {
         var type = ApiJsonContext.Get<T>();
         await using var answer = await OpenAsync(request, ct);
-        using var reader = new StreamReader(answer.Body, Encoding.UTF8);
+        using var reader = new StreamReader(answer.Body, Encoding.UTF8, bufferSize: 32 << 10);
         while (await TranslateErrorsAsync(request, reader.ReadLineAsync(ct).AsTask()) is { } line)
         {
             if (line.Length > 0 && JsonSerializer.Deserialize(line, type) is { } item)

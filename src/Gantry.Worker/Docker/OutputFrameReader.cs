@@ -63,7 +63,7 @@ internal sealed class OutputFrameReader(Stream stream, Func<string, EngineExcept
                 $"the output is not in Docker's stream format (it starts with {Convert.ToHexString(header)})"
             );
 
-        var bytes = new byte[length];
+        var bytes = GC.AllocateUninitializedArray<byte>((int)length);
         var count = await stream.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
         return count == bytes.Length
             ? bytes

@@ -13,7 +13,7 @@ namespace Gantry.Cli.Commands.Tasks;
 /// </summary>
 internal sealed class ExecSession(ApiClient api, CliEnvironment environment, ExecRequest request)
 {
-    private const int ChunkLength = 16 * 1024;
+    private const int ChunkLength = 64 * 1024;
     private const string UnknownEnd =
         "The command may still be running in the container. To check, run ps there with another 'gantry exec'.";
     private const byte Stdin = 0;
@@ -101,7 +101,7 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
     {
         for (var isFirst = true; ; isFirst = false)
         {
-            var chunk = new byte[ChunkLength];
+            var chunk = GC.AllocateUninitializedArray<byte>(ChunkLength);
             chunk[0] = Stdin;
             var count = await ReadChunkAsync(chunk.AsMemory(1), isFirst, ct);
             if (count == 0)

@@ -10,7 +10,7 @@ namespace Gantry.Manager.Features.Tasks;
 internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
 {
     private const int MaxMessageBytes = 1 << 20;
-    private const int ChunkBytes = 16 << 10;
+    private const int ChunkBytes = 64 << 10;
 
     /// <summary>Whether the client has asked for the container's own process.</summary>
     public bool IsAttached { get; private set; }
@@ -102,10 +102,15 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
                 continue;
             }
 
-            var bytes = new byte[frame.Payload.Length + 1];
-            bytes[0] = (byte)frame.Channel;
-            frame.Payload.CopyTo(bytes.AsMemory(1));
-            await socket.SendAsync(bytes, WebSocketMessageType.Binary, endOfMessage: true, ct);
+            using var buffer = MemoryPool<byte>.Shared.Rent(frame.Payload.Length + 1);
+            buffer.Memory.Span[0] = (byte)frame.Channel;
+            frame.Payload.CopyTo(buffer.Memory[1..]);
+            await socket.SendAsync(
+                buffer.Memory[..(frame.Payload.Length + 1)],
+                WebSocketMessageType.Binary,
+                endOfMessage: true,
+                ct
+            );
         }
 
         if (!isEnded)

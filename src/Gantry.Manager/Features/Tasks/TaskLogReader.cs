@@ -65,7 +65,7 @@ internal sealed class TaskLogReader(StateStore store, NodeClient nodeClient)
     )
     {
         await using var stream = await nodeClient.OpenAsync(node, command, ct);
-        using var reader = new StreamReader(stream);
+        using var reader = new StreamReader(stream, bufferSize: 32 << 10);
         while (await reader.ReadLineAsync(ct) is { } text)
         {
             if (text.Length > 0 && Parse(text) is { } line)
