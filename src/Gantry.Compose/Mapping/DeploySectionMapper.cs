@@ -118,7 +118,9 @@ internal static class DeploySectionMapper
             ["mode"] = static (s, v) => s.Mode = v.TryChoice(Modes, out var mode) ? mode : s.Mode,
             ["placement"] = static (s, v) => PlacementTable.Read(v, s),
             ["replicas"] = static (s, v) =>
-                s.Replicas = v.ReadInt() is { } count ? new ValueWithPosition<int>(count, v.Position) : s.Replicas,
+                s.Replicas = v.ReadIntInRange(0, ServiceSpec.MaxReplicas) is { } count
+                    ? new ValueWithPosition<int>(count, v.Position)
+                    : s.Replicas,
             ["resources"] = static (s, v) => ResourcesTable.Read(v, s),
             ["restart_policy"] = static (s, v) => s.DeployRestart = ReadRestart(v),
             ["rollback_config"] = static (s, v) =>

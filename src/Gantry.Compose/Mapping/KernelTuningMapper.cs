@@ -16,14 +16,14 @@ internal static class KernelTuningMapper
             && DurationParser.Parse(scalar.Text) is { } duration
         )
             return duration.Ticks / TimeSpan.TicksPerMicrosecond;
-        return (key.Max is { } max ? ReadIntInRange(value, key.Min, max) : value.ReadLong(key.Min)) ?? 0;
+        return (key.Max is { } max ? value.ReadIntInRange(key.Min, max) : value.ReadLong(key.Min)) ?? 0;
     }
 
     /// <summary>Parses a size, or -1 for no limit.</summary>
     public static long SwapBytes(YamlValue value) =>
         value.Node is YamlNode.Scalar { Text: "-1" } ? -1 : value.ReadByteSize() ?? 0;
 
-    public static int? ReadSwappiness(YamlValue value) => ReadIntInRange(value, 0, 100);
+    public static int? ReadSwappiness(YamlValue value) => value.ReadIntInRange(0, 100);
 
     /// <summary>Rejects values that the engine would reject later, when it creates the container.</summary>
     public static void Check(ServiceDeclaration service, ComputeResources limits)
@@ -47,21 +47,5 @@ internal static class KernelTuningMapper
                 $"{path}.memswap_limit is the total of memory and swap, so it cannot be less than mem_limit.",
                 "Increase memswap_limit, or remove it."
             );
-    }
-
-    private static int? ReadIntInRange(YamlValue value, int min, int max)
-    {
-        if (
-            value.Node is YamlNode.Scalar scalar
-            && NumberParser.TryInteger(scalar.Text, out var number)
-            && number >= min
-            && number <= max
-        )
-            return (int)number;
-        value.ReportError(
-            "bad_number",
-            $"{value.Path} must be a whole number from {min} to {max}, but it is {value.Shown}."
-        );
-        return null;
     }
 }

@@ -110,7 +110,9 @@ internal static class ServiceSectionMapper
             ["restart"] = static (s, v) => s.Restart = ContainerSettingParser.ParseRestart(v),
             ["runtime"] = static (s, v) => s.Container = s.Container with { Runtime = v.ReadOptionalString() },
             ["scale"] = static (s, v) =>
-                s.Scale = v.ReadInt() is { } count ? new ValueWithPosition<int>(count, v.Position) : null,
+                s.Scale = v.ReadIntInRange(0, ServiceSpec.MaxReplicas) is { } count
+                    ? new ValueWithPosition<int>(count, v.Position)
+                    : null,
             ["secrets"] = SecretMountMapper.ReadSecrets,
             ["security_opt"] = static (s, v) =>
                 s.Container = s.Container with { SecurityOpt = SecurityOptionMapper.Read(v, s.Scope.Bundle) },

@@ -177,6 +177,19 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
         return null;
     }
 
+    public int? ReadIntInRange(int min, int max)
+    {
+        if (
+            Node is YamlNode.Scalar scalar
+            && NumberParser.TryInteger(scalar.Text, out var number)
+            && number >= min
+            && number <= max
+        )
+            return (int)number;
+        ReportError("bad_number", $"{Path} must be a whole number from {min} to {max}, but it is {Shown}.");
+        return null;
+    }
+
     public long? ReadLong(long min = 0)
     {
         if (Node is YamlNode.Scalar scalar && NumberParser.TryInteger(scalar.Text, out var number))

@@ -15,6 +15,9 @@ internal static class ConflictingPortDetector
     {
         if (service.Spec.Ports.Count == 0 || service.IsStopped || service.IsRemoved)
             return default;
+        var published = new Lazy<HashSet<(int, string)>>(() =>
+            [.. service.PublishedPorts.Select(p => (p.Published, p.Protocol))]
+        );
         var conflicts =
             from task in state.GetTasks(service.Id)
             where task.IsLive
@@ -24,7 +27,7 @@ internal static class ConflictingPortDetector
             where
                 port.Stack == service.Stack
                 && port.Service == service.Name
-                && service.PublishedPorts.Any(p => p.Published == port.Port && p.Protocol == port.Protocol)
+                && published.Value.Contains((port.Port, port.Protocol))
             select (
                 $"port {port.Port}/{port.Protocol} of node {node.Name} is in use by {port.Holder}",
                 node.PortsHeldSince

@@ -7,6 +7,22 @@ namespace Gantry.SimulatedTests.Network;
 /// <summary>Deploys that add a route or change its port. The programs listen on the port in their variable PORT, or on 80.</summary>
 public sealed class NewRouteTests
 {
+    [Fact]
+    public async Task An_exported_Caddyfile_sends_no_control_sequence_to_the_terminal()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync(
+            "shop",
+            """services: {web: {image: 'sim:runs', x-gantry: {ingress: {host: shop.test, port: 80, maintenance: "Back \e[2Jsoon"}}}}"""
+        );
+
+        Assert.Contains(
+            "Back soon",
+            (await cluster.RunAsync("ingress export caddyfile")).Out,
+            StringComparison.Ordinal
+        );
+    }
+
     [Theory]
     [InlineData("port: 8000", "")]
     [InlineData("port: 8000", "environment: {VERSION: new},")]

@@ -48,6 +48,8 @@ public sealed class ConsistencyTests
     [InlineData("scale: 2\n    deploy: {replicas: 3}", "conflict")]
     [InlineData("deploy: {mode: global, replicas: 3}", "conflict")]
     [InlineData("deploy: {replicas: -1}", "bad_number")]
+    [InlineData("deploy: {replicas: 10001}", "bad_number")]
+    [InlineData("scale: 10001", "bad_number")]
     [InlineData("deploy: {replicas: 1.5}", "bad_number")]
     [InlineData("deploy: {mode: global-job, replicas: 2}", "conflict")]
     [InlineData("deploy: {mode: replicated-job}\n    restart: always", "conflict")]

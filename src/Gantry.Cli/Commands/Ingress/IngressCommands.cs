@@ -128,7 +128,8 @@ internal static class IngressCommands
         ).WithAction(shared, async (context, ct) =>
         {
             var routes = await context.Api.CallAsync(IngressApi.ListRoutes, ct);
-            context.Printer.WriteLine(CaddyfileWriter.Write(routes.Items).TrimEnd());
+            foreach (var line in CaddyfileWriter.Write(routes.Items).TrimEnd().Split('\n'))
+                context.Printer.WriteLine(TerminalTextSanitizer.Sanitize(line));
             if (CaddyfileWriter.DescribeRefusedRoutes(routes.Items) is { } warning)
                 context.Printer.WriteWarning(warning);
             return ExitCode.Ok;

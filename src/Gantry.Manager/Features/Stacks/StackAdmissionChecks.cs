@@ -73,12 +73,10 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
             var group in stack.Services.GroupBy(s => s.Name, StringComparer.OrdinalIgnoreCase).Where(g => g.Count() > 1)
         )
             yield return $"Services {string.Join(" and ", group.Select(s => $"'{s.Name}'"))} have names that only differ in upper and lower case, which DNS ignores. Rename one of them.";
+        var names = stack.Services.Select(service => service.Name).ToHashSet();
         foreach (var service in stack.Services)
         {
-            if (
-                TaskNameRegex().Match(service.Name) is { Success: true } name
-                && stack.Services.Any(s => s.Name == name.Groups[1].Value)
-            )
+            if (TaskNameRegex().Match(service.Name) is { Success: true } name && names.Contains(name.Groups[1].Value))
                 yield return $"The name of service '{service.Name}' is also the name of task {name.Groups[2].Value} of service '{name.Groups[1].Value}'. Rename one of them.";
         }
     }
@@ -126,11 +124,12 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
         if (own.Count == 0)
             yield break;
         var others = GetOtherClaims(state, stack.Name, hidesOwners).Concat(own).ToList();
+        var byNumber = others.ToLookup(claim => claim.Port.Published);
         foreach (var claim in own.Where(c => c.Port.Published != 0))
         {
             if (reserved.FirstOrDefault(r => IsTaken(claim.Port, r)) is { } mine)
                 yield return $"Service '{claim.Owner}' cannot publish port {claim.Port.Published}/{claim.Port.Protocol}: it is used by Gantry itself ({mine.Use}). Choose another one.";
-            else if (PublishedPortAllocator.FindConflict(claim, others) is { } conflict)
+            else if (PublishedPortAllocator.FindConflict(claim, byNumber[claim.Port.Published]) is { } conflict)
                 yield return conflict;
         }
 

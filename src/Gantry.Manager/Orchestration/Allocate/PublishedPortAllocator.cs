@@ -62,7 +62,7 @@ internal static class PublishedPortAllocator
     /// Why <paramref name="claim"/> conflicts with <paramref name="others"/>, naming the owner; null when it does not.
     /// The claim itself may be among the others, once.
     /// </returns>
-    public static string? FindConflict(PortClaim claim, IReadOnlyList<PortClaim> others)
+    public static string? FindConflict(PortClaim claim, IEnumerable<PortClaim> others)
     {
         var isSelfSeen = false;
         foreach (var other in others)

@@ -9,7 +9,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
 {
     private readonly AllocatedNodeResources _allocated = new(view.Node.Id, ResourceAmount.FromReservation(view.Held));
-    private List<PortInUse>? _ports;
+    private Dictionary<int, List<PortInUse>>? _ports;
     private AllocatedDiscreteResources? _counted;
 
     public Node Node { get; } = view.Node;
@@ -22,7 +22,8 @@ internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
     public ResourceAmount Held => _allocated.Held;
 
     // Few tasks ask for a port: ports in use are only read when needed.
-    private List<PortInUse> Ports => _ports ??= [.. view.HostPorts];
+    private Dictionary<int, List<PortInUse>> Ports =>
+        _ports ??= view.HostPorts.GroupBy(port => port.Port).ToDictionary(same => same.Key, same => same.ToList());
 
     public AllocatedDiscreteResources Counted => _counted ??= new AllocatedDiscreteResources(Node, view.Counted);
 
@@ -54,16 +55,10 @@ internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
     /// What holds the port that <paramref name="desired"/> needs; null when the port is free, or its holder is being
     /// replaced.
     /// </returns>
-    public PortInUse? FindPortHolder(PublishedPort desired, PendingTask? slot)
-    {
-        foreach (var port in Ports)
-        {
-            if (port.ConflictsWith(desired) && !IsReplaced(port.Task, slot))
-                return port;
-        }
-
-        return null;
-    }
+    public PortInUse? FindPortHolder(PublishedPort desired, PendingTask? slot) =>
+        Ports
+            .GetValueOrDefault(desired.Published)
+            ?.Find(port => port.ConflictsWith(desired) && !IsReplaced(port.Task, slot));
 
     public int GetReservedShare(ResourceAmount released) => ReservedShare.Compute(Held - released, Capacity);
 
@@ -78,7 +73,11 @@ internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
         {
             var port = query.HostPorts[i];
             var name = slot.Slot > 0 ? $"{query.Service}.{slot.Slot}" : $"{query.Service}.{Node.Id}";
-            Ports.Add(new PortInUse(port.HostIp, port.Published, port.Protocol, name, slot.Task));
+            Ports[port.Published] =
+            [
+                .. Ports.GetValueOrDefault(port.Published) ?? [],
+                new(port.HostIp, port.Published, port.Protocol, name, slot.Task),
+            ];
         }
     }
 
