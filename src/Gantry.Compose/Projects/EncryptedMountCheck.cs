@@ -52,7 +52,13 @@ public static class EncryptedMountCheck
     internal static bool HasMetadata(SafeFileHandle file, long bytes)
     {
         Span<byte> tail = stackalloc byte[TailBytes];
-        tail = tail[..RandomAccess.Read(file, tail, Math.Max(0, bytes - TailBytes))];
+        return HasMetadata(tail[..RandomAccess.Read(file, tail, Math.Max(0, bytes - TailBytes))]);
+    }
+
+    /// <inheritdoc cref="HasMetadata(SafeFileHandle, long)"/>
+    internal static bool HasMetadata(ReadOnlySpan<byte> content)
+    {
+        var tail = content[Math.Max(0, content.Length - TailBytes)..];
         return tail.IndexOf("ENC["u8) >= 0 && SopsFile.HasMetadata(Encoding.Latin1.GetString(tail));
     }
 }

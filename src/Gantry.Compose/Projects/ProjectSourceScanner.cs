@@ -80,20 +80,40 @@ public sealed class ProjectSourceScanner(string folder, ProjectBoundary? boundar
     }
 
     /// <summary>Whether SOPS has encrypted a file that was scanned.</summary>
-    public bool IsEncrypted(ProjectFile file) => _encrypted.ContainsKey(string.Concat(file.Chunks));
+    public bool IsEncrypted(ProjectFile file) =>
+        !_encrypted.IsEmpty && _encrypted.ContainsKey(string.Concat(file.Chunks));
 
-    private static ProjectFile Describe(FileSystemInfo entry, string path)
+    private static (ProjectFile File, FileEntryType? Type, long Bytes) Describe(FileSystemInfo entry, string path)
     {
+        if (OperatingSystem.IsLinux())
+            return Describe(entry, path, UnixFileSystem.GetLinkStatus(entry.FullName));
+
         var target = entry.Attributes.HasFlag(FileAttributes.ReparsePoint)
             ? entry.LinkTarget?.Replace(Path.DirectorySeparatorChar, '/')
             : null;
-        var file = new ProjectFile(path) { LinkTarget = target, IsFolder = target is null && entry is DirectoryInfo };
-        if (!OperatingSystem.IsLinux())
-            return file with { Mode = OperatingSystem.IsWindows() ? ModeOnWindows : (int)entry.UnixFileMode };
-
-        var status = UnixFileSystem.GetLinkStatus(entry.FullName);
-        return file with { Mode = status.Mode, User = status.User, Group = status.Group };
+        var file = new ProjectFile(path)
+        {
+            LinkTarget = target,
+            IsFolder = target is null && entry is DirectoryInfo,
+            Mode = OperatingSystem.IsWindows() ? ModeOnWindows : (int)entry.UnixFileMode,
+        };
+        var type = OperatingSystem.IsWindows() ? FileEntryType.File : UnixFileSystem.FindType(entry.FullName);
+        return (file, type, target is null && entry is FileInfo regular ? regular.Length : 0);
     }
+
+    private static (ProjectFile, FileEntryType?, long) Describe(FileSystemInfo entry, string path, FileStatus status) =>
+        (
+            new ProjectFile(path)
+            {
+                LinkTarget = status.Type == FileEntryType.SymbolicLink ? entry.LinkTarget : null,
+                IsFolder = status.Type == FileEntryType.Directory,
+                Mode = status.Mode,
+                User = status.User,
+                Group = status.Group,
+            },
+            status.Type,
+            status.Bytes
+        );
 
     // A missing source is no problem, but one in a folder that cannot be read must not look missing.
     private static FileSystemInfo? Find(string path)
@@ -171,7 +191,7 @@ public sealed class ProjectSourceScanner(string folder, ProjectBoundary? boundar
     {
         if (path.Length > 0 && omits(path))
             return [];
-        var file = Describe(entry, path);
+        var (file, type, bytes) = Describe(entry, path);
         if (file.IsFolder)
             return ((DirectoryInfo)entry)
                 .EnumerateFileSystemInfos()
@@ -185,9 +205,8 @@ public sealed class ProjectSourceScanner(string folder, ProjectBoundary? boundar
             return [(file, 0)];
         }
 
-        var type = OperatingSystem.IsWindows() ? FileEntryType.File : UnixFileSystem.FindType(entry.FullName);
         if (type == FileEntryType.File)
-            return [(file, ((FileInfo)entry).Length)];
+            return [(file, bytes)];
 
         // A program has left the socket, and creates it again.
         return type == FileEntryType.Socket && path.Length > 0
@@ -219,7 +238,11 @@ public sealed class ProjectSourceScanner(string folder, ProjectBoundary? boundar
             _chunks[digests[^1]] = (path, offset, content.Length);
         }
 
-        if (EncryptedMountCheck.HasMetadata(file.SafeFileHandle, bytes))
+        var isEncrypted =
+            digests.Count == 1
+                ? EncryptedMountCheck.HasMetadata(buffer.Memory.Span[..(int)bytes])
+                : EncryptedMountCheck.HasMetadata(file.SafeFileHandle, bytes);
+        if (isEncrypted)
             _encrypted[string.Concat(digests)] = true;
         return digests;
     }

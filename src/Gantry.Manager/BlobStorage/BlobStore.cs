@@ -25,6 +25,7 @@ internal sealed class BlobStore(string dataDirectory, TimeProvider time)
 
     // When each file was last written, as of its verification. A file that changes afterwards is verified again.
     private readonly ConcurrentDictionary<string, DateTime> _verified = new();
+    private readonly ConcurrentDictionary<string, WeakReference> _parsed = new();
     private long? _usedBytes;
     private int _lastDraft;
 
@@ -68,6 +69,22 @@ internal sealed class BlobStore(string dataDirectory, TimeProvider time)
         var bytes = new byte[file.Length];
         await file.ReadExactlyAsync(bytes, ct);
         return bytes;
+    }
+
+    /// <summary>Parses a blob, which one deploy does several times. The result stays only until memory is collected.</summary>
+    /// <returns>Null if the blob is missing or damaged.</returns>
+    public async Task<T?> ParseAsync<T>(string digest, Func<Stream, T> parse, CancellationToken ct)
+        where T : class
+    {
+        if (!await VerifyAsync(digest, ct))
+            return null;
+        if (_parsed.GetValueOrDefault(digest)?.Target is T known)
+            return known;
+
+        await using var content = new BufferedStream(OpenRead(digest), 1 << 14);
+        var parsed = parse(content);
+        _parsed[digest] = new WeakReference(parsed);
+        return parsed;
     }
 
     /// <summary>
@@ -130,6 +147,7 @@ internal sealed class BlobStore(string dataDirectory, TimeProvider time)
             if (Directory.Exists(_blobs))
                 File.Delete(GetPath(digest));
             _verified.TryRemove(digest, out _);
+            _parsed.TryRemove(digest, out _);
         }
 
         Changed.Raise();

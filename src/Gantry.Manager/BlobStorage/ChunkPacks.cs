@@ -35,11 +35,8 @@ internal sealed class ChunkPacks(BlobStore blobs)
         var opened = new ChunkPacks(blobs);
         foreach (var pack in packs)
         {
-            if (!await blobs.VerifyAsync(pack, ct))
-                continue;
-            await using var tar = new TarReader(blobs.OpenRead(pack));
-            while (await tar.GetNextEntryAsync(copyData: false, ct) is { } entry)
-                opened._chunks.TryAdd(entry.Name, (pack, entry.DataOffset, entry.Length));
+            foreach (var (chunk, offset, bytes) in await blobs.ParseAsync(pack, ListEntries, ct) ?? [])
+                opened._chunks.TryAdd(chunk, (pack, offset, bytes));
         }
 
         return opened;
@@ -57,5 +54,14 @@ internal sealed class ChunkPacks(BlobStore blobs)
         file.Position = offset;
         await file.ReadExactlyAsync(content, ct);
         return content;
+    }
+
+    private static List<(string Chunk, long Offset, long Bytes)> ListEntries(Stream pack)
+    {
+        using var tar = new TarReader(pack);
+        List<(string, long, long)> entries = [];
+        while (tar.GetNextEntry() is { } entry)
+            entries.Add((entry.Name, entry.DataOffset, entry.Length));
+        return entries;
     }
 }

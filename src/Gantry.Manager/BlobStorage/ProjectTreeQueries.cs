@@ -14,8 +14,8 @@ internal static class ProjectTreeQueries
         state.FindByName<StoredProjectTree>(StoredProjectTree.FormatName(stack, digest));
 
     /// <returns>Null if the blob is missing or damaged on this manager.</returns>
-    public static async Task<ProjectTree?> ReadTreeAsync(this BlobStore blobs, string digest, CancellationToken ct) =>
-        await blobs.VerifyAsync(digest, ct) ? ProjectTree.FromBytes(await blobs.ReadAllAsync(digest, ct)) : null;
+    public static Task<ProjectTree?> ReadTreeAsync(this BlobStore blobs, string digest, CancellationToken ct) =>
+        blobs.ParseAsync(digest, ProjectTree.Read, ct);
 
     /// <summary>Returns the mounts in all stored revisions of a stack and of its services.</summary>
     public static IEnumerable<Mount> GetStoredMounts(this Snapshot state, string stack) =>

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Model.Api;
 
@@ -26,6 +27,10 @@ public sealed record DeployInputs(
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string?>? NotApplied { get; init; }
+
+    /// <summary>The large trees that the stack mounts; null unless they were asked for.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<TreeOutline>? Trees { get; init; }
 }
 
 /// <summary>The built image of a service's last version that has not failed.</summary>

@@ -71,7 +71,11 @@ public sealed record ProjectFile(string Path = "")
 
     public bool HasSameAccess(ProjectFile other) => HasSameOwner(other) && Mode == other.Mode;
 
-    public ProjectFile WithOwner(ProjectFile other) => this with { User = other.User, Group = other.Group };
+    public ProjectFile WithOwner(ProjectFile other) =>
+        HasSameOwner(other) ? this : this with { User = other.User, Group = other.Group };
+
+    public ProjectFile WithTracking(bool isTracked) =>
+        IsTracked == isTracked ? this : this with { IsTracked = isTracked };
 
     public static string ComputeDigest(ReadOnlySpan<byte> bytes) => $"sha256:{StableHash.ComputeSha256Hex(bytes)}";
 }

@@ -8,6 +8,10 @@ namespace Gantry.Model.ProjectFiles;
 /// <param name="Problem">Why it cannot be sent. The deploy is refused only if it needs these files.</param>
 public sealed record ProjectSource(string Path, ProjectTree? Tree = null, string? Problem = null)
 {
+    /// <summary>In place of <see cref="Tree"/>, for a large tree of which the stack has an earlier version.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TreePatch? Patch { get; init; }
+
     /// <summary>Null if the source is in no git checkout.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public GitIgnoreRules? Git { get; init; }

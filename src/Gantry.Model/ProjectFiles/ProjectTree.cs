@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Text.Json;
 using Gantry.Model.Images;
 
@@ -14,7 +15,10 @@ public sealed record ProjectTree(IReadOnlyList<ProjectFile> Files)
     private const int FolderModeBits = 0b011_111_111_111;
 
     /// <exception cref="InvalidDataException">The tree is invalid.</exception>
-    public static ProjectTree FromBytes(byte[] json)
+    public static ProjectTree FromBytes(byte[] json) => Read(new MemoryStream(json));
+
+    /// <inheritdoc cref="FromBytes"/>
+    public static ProjectTree Read(Stream json)
     {
         var tree = JsonSerializer.Deserialize(json, ProjectTreeJsonContext.Default.ProjectTree) ?? new([]);
         return tree.Validate() is { } problem ? throw new InvalidDataException(problem) : tree;
@@ -29,7 +33,14 @@ public sealed record ProjectTree(IReadOnlyList<ProjectFile> Files)
 
     /// <summary>Returns the tree with <see cref="ProjectFile.IsTracked"/> set for these paths only.</summary>
     public ProjectTree MarkTracked(Func<string, bool> isTracked) =>
-        new([.. Files.Select(file => file with { IsTracked = isTracked(file.Path) })]);
+        new([.. Files.Select(file => file.WithTracking(isTracked(file.Path)))]);
+
+    /// <param name="bits">See <see cref="StoredProjectTree.TrackedBits"/>.</param>
+    public ProjectTree MarkTracked(string bits)
+    {
+        var isTracked = new BitArray(Convert.FromBase64String(bits));
+        return new([.. Files.Select((file, index) => file.WithTracking(isTracked[index]))]);
+    }
 
     public IEnumerable<string> GetChunks() => Files.SelectMany(file => file.Chunks).Distinct();
 
@@ -73,10 +84,17 @@ public sealed record ProjectTree(IReadOnlyList<ProjectFile> Files)
             yield return ('-', path);
     }
 
-    private static bool IsInKnownFolder(string path, Dictionary<string, bool> isFolder) =>
-        path.Split('/') is var names
-        && !names.Any(name => name is "" or "." or ".." || name.Contains('\0'))
-        && isFolder.GetValueOrDefault(string.Join('/', names[..^1]));
+    private static bool IsInKnownFolder(string path, Dictionary<string, bool> isFolder)
+    {
+        var slash = path.LastIndexOf('/');
+        var parent = path.AsSpan(0, Math.Max(slash, 0));
+        var name = path.AsSpan(slash + 1);
+        return slash != 0
+            && name is not ("" or "." or "..")
+            && !name.Contains('\0')
+            && isFolder.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(parent, out var isKnown)
+            && isKnown;
+    }
 
     private static bool HasValidContent(ProjectFile file) =>
         file switch

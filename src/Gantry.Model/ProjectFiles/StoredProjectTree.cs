@@ -25,11 +25,5 @@ public sealed record StoredProjectTree(string Stack, string Digest, IReadOnlyLis
     public IEnumerable<string> GetBlobs() => Packs.Prepend(Digest);
 
     /// <summary>Adds <see cref="TrackedBits"/> to the tree that was read from the blob.</summary>
-    public ProjectTree MarkTracked(ProjectTree tree)
-    {
-        if (TrackedBits is null)
-            return tree;
-        var bits = new BitArray(Convert.FromBase64String(TrackedBits));
-        return new([.. tree.Files.Select((file, index) => file with { IsTracked = bits[index] })]);
-    }
+    public ProjectTree MarkTracked(ProjectTree tree) => TrackedBits is null ? tree : tree.MarkTracked(TrackedBits);
 }

@@ -1,5 +1,4 @@
 using System.Text;
-using Gantry.Host.Files;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Wire;
@@ -16,14 +15,13 @@ namespace Gantry.Worker.ProjectFiles;
 /// <param name="connect">Opens the stream over which the node also gets images.</param>
 internal sealed class ProjectTreeCache(string folder, Func<CancellationToken, Task<Stream>> connect, TimeProvider time)
 {
-    private const string TreeFile = "tree.json";
-    private const string ContentName = "content";
     private const string DraftName = "draft";
     private const string TrashName = "trash";
     private const string FolderPattern = "sha256-*";
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     private readonly ConcurrencyGate _downloads = new(1);
+    private Task _emptying = Task.CompletedTask;
 
     /// <summary>Downloads a tree, unless the node has it.</summary>
     /// <returns>The path of its file or folder.</returns>
@@ -40,7 +38,7 @@ internal sealed class ProjectTreeCache(string folder, Func<CancellationToken, Ta
             Directory.Move(await DownloadAsync(manager, ct), target);
         }
 
-        return Path.Combine(target, ContentName);
+        return Path.Combine(target, ProjectTreeDraft.ContentName);
     }
 
     /// <summary>Asks the manager for the entries of a tree. Which of them are tracked changes without the digest.</summary>
@@ -55,16 +53,21 @@ internal sealed class ProjectTreeCache(string folder, Func<CancellationToken, Ta
         return tree;
     }
 
-    /// <summary>Removes all trees but these.</summary>
+    /// <summary>Removes all trees but these. Their files are deleted afterwards, so its time does not grow with them.</summary>
     public void RemoveExcept(IEnumerable<string> digests)
     {
-        foreach (var unused in ListFolders().Except(digests.Select(GetFolder)))
-        {
-            // A folder under the name of a tree is always complete, also after a crash.
-            var trash = Directory.CreateDirectory(Path.Combine(folder, TrashName));
-            Directory.Move(unused, Path.Combine(trash.FullName, Path.GetRandomFileName()));
-            trash.Delete(recursive: true);
-        }
+        var unused = ListFolders().Except(digests.Select(GetFolder)).ToList();
+        if (unused is [])
+            return;
+
+        // A folder under the name of a tree is always complete, also after a crash.
+        unused.ForEach(tree => Directory.Move(tree, Path.Combine(folder, $"{TrashName}-{Path.GetRandomFileName()}")));
+        _emptying = _emptying.ContinueWith(
+            _ => EmptyTrash(),
+            CancellationToken.None,
+            TaskContinuationOptions.LongRunning,
+            TaskScheduler.Default
+        );
     }
 
     /// <returns>Why the manager does not send the tree; null if it does.</returns>
@@ -72,34 +75,6 @@ internal sealed class ProjectTreeCache(string folder, Func<CancellationToken, Ta
     {
         await manager.WriteMessageAsync(new ImageTransferRequest(digest) { FilesOfStack = stack }, ct);
         return (await manager.ReadMessageAsync<ImageOffer>(ct)).Problem;
-    }
-
-    private static ProjectTree ReadTree(string folder) =>
-        ProjectTree.FromBytes(File.ReadAllBytes(Path.Combine(folder, TreeFile)));
-
-    private static Dictionary<string, ChunkLocation> ListChunks(IEnumerable<string> folders) =>
-        (
-            from folder in folders
-            from file in ReadTree(folder).Files
-            from chunk in file.Chunks.Index()
-            select (chunk.Item, new ChunkLocation(Path.Combine(folder, ContentName, file.Path), chunk.Index))
-        )
-            .DistinctBy(chunk => chunk.Item)
-            .ToDictionary();
-
-    private static async Task<byte[]> ReadChunkAsync(ChunkLocation location, CancellationToken ct)
-    {
-        await using var file = new FileStream(
-            location.File,
-            FileMode.Open,
-            FileAccess.Read,
-            FileShare.ReadWrite,
-            bufferSize: 0
-        );
-        file.Position = (long)location.Index * ProjectFile.ChunkBytes;
-        var content = new byte[Math.Clamp(file.Length - file.Position, 0, ProjectFile.ChunkBytes)];
-        await file.ReadExactlyAsync(content, ct);
-        return content;
     }
 
     private string GetFolder(string digest) => Path.Combine(folder, digest.Replace(':', '-'));
@@ -110,75 +85,27 @@ internal sealed class ProjectTreeCache(string folder, Func<CancellationToken, Ta
     private async Task<string> DownloadAsync(Stream manager, CancellationToken ct)
     {
         var json = await manager.ReadFrameAsync(ct);
-        var tree = ProjectTree.FromBytes(json);
-        var local = ListChunks(ListFolders());
-        foreach (var chunk in tree.GetChunks().Where(local.ContainsKey))
-        {
-            if (
-                !File.Exists(local[chunk].File)
-                || ProjectFile.ComputeDigest(await ReadChunkAsync(local[chunk], ct)) != chunk
-            )
-                local.Remove(chunk);
-        }
+        var path = Directory.CreateDirectory(folder, OwnerOnly).CreateSubdirectory(DraftName).FullName;
+        using var draft = new ProjectTreeDraft(path, json, time.GetUtcNow());
+        var missing = await BlockingStream.RunAsync(Stream.Null, _ => draft.Begin(ListFolders()), ct);
+        await manager.WriteFrameAsync(Encoding.ASCII.GetBytes(string.Join('\n', missing)), ct);
+        foreach (var chunk in missing)
+            draft.Add(chunk, await manager.ReadFrameAsync(ct));
 
-        await manager.WriteFrameAsync(
-            Encoding.ASCII.GetBytes(string.Join('\n', tree.GetChunks().Except(local.Keys))),
-            ct
-        );
-
-        var draft = Directory.CreateDirectory(folder, OwnerOnly).CreateSubdirectory(DraftName).FullName;
-        await File.WriteAllBytesAsync(Path.Combine(draft, TreeFile), json, ct);
-
-        // A chunk arrives once, where the tree first uses it.
-        await WriteAsync(
-            tree,
-            draft,
-            (chunk, location) =>
-                local.TryAdd(chunk, location) ? manager.ReadFrameAsync(ct) : ReadChunkAsync(local[chunk], ct),
-            ct
-        );
-        return draft;
+        await BlockingStream.RunAsync(Stream.Null, _ => draft.Complete(), ct);
+        return path;
     }
 
-    /// <param name="read">Gets the digest of a chunk, and where it is about to be written.</param>
-    private async Task WriteAsync(
-        ProjectTree tree,
-        string parent,
-        Func<string, ChunkLocation, Task<byte[]>> read,
-        CancellationToken ct
-    )
+    private void EmptyTrash()
     {
-        using var root = FolderHandle.Open(parent);
-        var writer = new FolderWriter(root);
-        writer.Remove(ContentName);
-        foreach (var file in tree.Files)
+        try
         {
-            var entry = ToEntry(file);
-            writer.Create(entry);
-            foreach (var (index, chunk) in file.Chunks.Index())
-            {
-                var content = await read(chunk, new ChunkLocation(Path.Combine(parent, ContentName, file.Path), index));
-                if (
-                    ProjectFile.ComputeDigest(content) != chunk
-                    || (index < file.Chunks.Count - 1 && content.Length != ProjectFile.ChunkBytes)
-                )
-                    throw new IOException($"The project file '{file.Path}' is damaged.");
-                using var target = writer.OpenFile(entry.Path);
-                await RandomAccess.WriteAsync(target, content, (long)index * ProjectFile.ChunkBytes, ct);
-            }
+            foreach (var tree in Directory.GetDirectories(folder, $"{TrashName}*"))
+                Directory.Delete(tree, recursive: true);
         }
-
-        foreach (var file in tree.Files.Reverse())
-            writer.SetMetadata(ToEntry(file));
-        await BlockingStream.RunAsync(Stream.Null, _ => root.FlushFileSystem(), ct);
-    }
-
-    // With a fixed time, a web server would give a changed file of the same size its old ETag.
-    private FileEntry ToEntry(ProjectFile file) =>
-        FileEntry.FromProjectFile(file, Path.Combine(ContentName, file.Path)) with
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            ModifiedAt = new FileTime(time.GetUtcNow().ToUnixTimeSeconds(), 0),
-        };
-
-    private sealed record ChunkLocation(string File, int Index);
+            // The next removal tries again.
+        }
+    }
 }

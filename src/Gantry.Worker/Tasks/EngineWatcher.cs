@@ -89,7 +89,7 @@ internal sealed partial class EngineWatcher(
         if (engineEvent.Action == "kill")
             tasks.Find(id)?.Interruption.RecordSignal(engineEvent.Actor.Attributes.GetValueOrDefault("signal"));
         else if (IsStateChange(engineEvent.Action))
-            await tasks.PostAsync(new NodeTaskReconcilerMessage.ContainerChanged(id), ct);
+            await tasks.ReportChangeAsync(id, ct);
     }
 
     private void Become(string? problem)

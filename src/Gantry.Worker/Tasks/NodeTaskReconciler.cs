@@ -51,6 +51,16 @@ internal sealed partial class NodeTaskReconciler(
     public ValueTask PostAsync(NodeTaskReconcilerMessage input, CancellationToken ct) =>
         _inputs.Writer.WriteAsync(input, ct);
 
+    /// <summary>Wakes the runner of a container that has changed. A restart so never waits for what this loop is doing.</summary>
+    public ValueTask ReportChangeAsync(TaskId id, CancellationToken ct)
+    {
+        // The loop may be about to create the runner, from a list that is older than the change.
+        if (Find(id) is not { } runner)
+            return PostAsync(new NodeTaskReconcilerMessage.ContainerChanged(id), ct);
+        runner.MarkStale();
+        return ValueTask.CompletedTask;
+    }
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var (ticking, published) = (RunResyncTimerAsync(stoppingToken), FollowPublishedAsync(stoppingToken));

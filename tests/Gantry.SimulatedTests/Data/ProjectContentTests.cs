@@ -1,5 +1,8 @@
+using System.Runtime.Versioning;
 using Gantry.Backup.Archive;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
+using Gantry.Host.Files;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 using Gantry.SimulatedTests.Simulation;
@@ -162,6 +165,42 @@ public sealed class ProjectContentTests
         await cluster.RunAsync("service scale shop_web=2");
 
         Assert.Equal(["v1", "v1"], ReadPages(cluster));
+    }
+
+    [Fact]
+    [SupportedOSPlatform("linux")]
+    public async Task A_large_folder_follows_edits_additions_and_removals_and_keeps_the_files_that_are_unchanged()
+    {
+        await using var cluster = await StartAsync();
+        var expected = Enumerable.Range(0, 600).ToDictionary(number => $"many/{number}", number => $"file {number}");
+        foreach (var (path, text) in expected)
+            cluster.WriteFile($"site/{path}", text);
+        await cluster.DeployAsync("shop", Compose);
+        var old = cluster.RunningContainers("shop_web")[0];
+        var inode = UnixFileSystem.GetLinkStatus(old.Resolve("/site/many/5")).Inode;
+        await File.WriteAllTextAsync(
+            old.Resolve("/site/many/6"),
+            "edited on the node",
+            TestContext.Current.CancellationToken
+        );
+
+        cluster.WriteFile("site/many/300", expected["many/300"] = "edited");
+        cluster.WriteFile("site/many/new", expected["many/new"] = expected["many/7"]);
+        File.Delete(cluster.GetClientPath("site/many/450"));
+        expected.Remove("many/450");
+        await cluster.DeployAsync("shop", Compose);
+
+        var web = cluster.RunningContainers("shop_web")[0];
+        Assert.Equal(
+            expected,
+            Directory
+                .GetFiles(web.Resolve("/site/many"))
+                .ToDictionary(file => $"many/{Path.GetFileName(file)}", File.ReadAllText)
+        );
+        Assert.Equal(inode, UnixFileSystem.GetLinkStatus(web.Resolve("/site/many/5")).Inode);
+        Assert.NotEmpty(
+            (await new PageUser(cluster).GetAsync(StackApi.GetInputs.Bind("shop").WithQuery("trees", true))).Trees!
+        );
     }
 
     [Fact]

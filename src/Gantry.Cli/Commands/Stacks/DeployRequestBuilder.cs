@@ -142,7 +142,7 @@ internal sealed class DeployRequestBuilder(
             {
                 Labels = Labels,
                 AllowEmptyVolumes = AllowsEmptyVolumes,
-                Sources = await ScanSourcesAsync(gathered, ct),
+                Sources = (await ScanSourcesAsync(gathered, ct))?.ConvertAll(Shorten),
                 InPlace = context.Get(options.InPlace),
                 BuildInputs = BuildInputs,
                 UsesIgnoredOverride = _overrideAnswer,
@@ -250,6 +250,15 @@ internal sealed class DeployRequestBuilder(
     public async Task<GatheredComposeBundle> GatherOfflineAsync(CancellationToken ct) =>
         PrintNotes(await new LocalProject(context.Environment, Source).GatherAsync(ct));
 
+    private ProjectSource Shorten(ProjectSource source) =>
+        source.Tree is { } tree && TreePatch.Create(tree, _inputs?.Trees ?? []) is { } patch
+            ? source with
+            {
+                Tree = null,
+                Patch = patch,
+            }
+            : source;
+
     private bool KeepsBuiltImage(ServiceSpec service) =>
         _built.Inputs.ContainsKey(service.Name)
         || (
@@ -260,7 +269,7 @@ internal sealed class DeployRequestBuilder(
 
     /// <returns>Null if the server does not have that route yet.</returns>
     private Task<DeployInputs?> FetchInputsAsync(string name, CancellationToken ct) =>
-        context.Api.FindAsync(StackApi.GetInputs.Bind(name), ct);
+        context.Api.FindAsync(StackApi.GetInputs.Bind(name).WithQuery("trees", true), ct);
 
     /// <summary>An override file that is not in git may be a laptop's or the server's own, so the user is asked once.</summary>
     private async Task<bool> UsesOverrideAsync(ComposeFileOptions source, CancellationToken ct)

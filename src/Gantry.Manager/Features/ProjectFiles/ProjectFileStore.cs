@@ -17,6 +17,9 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
     private const int MaxNamesShown = 10;
     private const int MaxPackBytes = 4 << 20;
 
+    /// <summary>A smaller list of files costs less than its outline saves.</summary>
+    private const int MinOutlinedBytes = 32 << 10;
+
     /// <exception cref="ChangeRefusedException">The blob store is full.</exception>
     public Task AddPackAsync(string stack, byte[] pack, CancellationToken ct) =>
         TranslateErrorsAsync(WriteAsync(GetPackLease(stack), pack, ct));
@@ -63,6 +66,41 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
         }
 
         return trees;
+    }
+
+    /// <summary>Describes the large trees that a stack mounts.</summary>
+    public async Task<List<TreeOutline>> OutlineAsync(string stack, CancellationToken ct)
+    {
+        var large = MountResolution
+            .ListDeployed(store.Current, stack)
+            .Select(use => use.Mount.Tree)
+            .Where(digest => digest is not null && blobs.FindSize(digest) >= MinOutlinedBytes);
+        return [.. (await ReadAsync(stack, large, ct)).Select(tree => TreeOutline.FromTree(tree.Key, tree.Value))];
+    }
+
+    /// <summary>Gives each source that has a patch its tree.</summary>
+    /// <exception cref="ChangeRefusedException">A patch does not fit.</exception>
+    public async Task<List<ProjectSource>> ApplyPatchesAsync(
+        string stack,
+        IReadOnlyList<ProjectSource> sources,
+        CancellationToken ct
+    )
+    {
+        var bases = await ReadAsync(stack, sources.Select(source => source.Patch?.Base), ct);
+        var (patched, files) = (new List<ProjectSource>(), 0);
+        foreach (var source in sources)
+        {
+            var tree =
+                source.Patch is { } patch && bases.TryGetValue(patch.Base, out var old) ? patch.ApplyTo(old) : null;
+            files += tree?.Files.Count ?? 0;
+            if (source.Patch is not null && (tree is null || files > ProjectTree.MaxFiles))
+                throw new ChangeRefusedException(
+                    $"The list of the files in {source.Path} does not fit what is deployed. Deploy again."
+                );
+            patched.Add(tree is null ? source : source with { Tree = tree, Patch = null });
+        }
+
+        return patched;
     }
 
     /// <summary>Stores trees on a majority of the managers.</summary>

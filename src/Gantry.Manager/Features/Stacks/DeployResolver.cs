@@ -141,6 +141,8 @@ internal sealed class DeployResolver(
         CancellationToken ct
     )
     {
+        if (request.Sources is { } sources)
+            request = request with { Sources = await files.ApplyPatchesAsync(stack.Name, sources, ct) };
         var existing = await volumes.InspectProjectVolumesAsync(stack.Name, ct);
         var state = store.Current;
         var deployed = MountResolution.ListDeployed(state, stack.Name).Select(use => use.Mount.Tree);

@@ -1,6 +1,9 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Features.ProjectFiles;
 using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Stacks;
 
@@ -8,7 +11,8 @@ namespace Gantry.Manager.Features.Stacks;
 internal sealed class StackVariableRoutes(
     DeployReader reader,
     ChangeVariablesOperation changeVariables,
-    EditStackOperation editStack
+    EditStackOperation editStack,
+    ProjectFileStore files
 ) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
@@ -18,13 +22,9 @@ internal sealed class StackVariableRoutes(
             StackScopedRoleAccess.None,
             StackApi.GetInputs,
             "Returns the stored variables of a stack, and what a client needs to decide which images to build. The stack need not exist.",
-            (http, _) =>
-                Task.FromResult(
-                    http.GetQueryFlag("previews")
-                        ? reader.GetPreviewInputs(http.GetRouteText("name"))
-                        : reader.GetInputs(http.GetRouteText("name"))
-                ),
-            ("previews", "With true, returns only the variables that the previews of the stack share.")
+            GetInputsAsync,
+            ("previews", "With true, returns only the variables that the previews of the stack share."),
+            ("trees", "With true, also returns the outlines of the large folders that the stack mounts.")
         );
         routes.MapChange(
             StackApi.ChangeVariables,
@@ -53,5 +53,16 @@ internal sealed class StackVariableRoutes(
             ApiRouteTable.CreationHeaders,
             ApiRouteTable.FilesQuery
         );
+    }
+
+    private async Task<DeployInputs> GetInputsAsync(HttpContext http, CancellationToken ct)
+    {
+        var stack = http.GetRouteText("name");
+        if (http.GetQueryFlag("previews"))
+            return reader.GetPreviewInputs(stack);
+        return reader.GetInputs(stack) with
+        {
+            Trees = http.GetQueryFlag("trees") ? await files.OutlineAsync(stack, ct) : null,
+        };
     }
 }
