@@ -2,8 +2,6 @@
 
 # Each commit, with the benchmarks and long runs whose targets refer to it.
 declare -A baseline_users=(
-  [1dc70cc6]='backup|log-search|log-update|fifty-nodes|summary'
-  [a920529f]='growth|database-upgrade|ingress|project|strangers|summary'
   [89e05f815]='upgrade'
   [9fa06a8b0]='first-visit'
 )

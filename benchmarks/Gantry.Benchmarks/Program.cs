@@ -1,85 +1,29 @@
+using System.Globalization;
 using Gantry.Benchmarks;
-using Gantry.Benchmarks.Clusters;
-using Gantry.Benchmarks.Compose;
 using Gantry.Benchmarks.Servers;
-using Gantry.Benchmarks.State;
 
-Benchmark[] summary =
-[
-    CommandStart.Benchmark,
-    DeploySpeed.Benchmark,
-    RollingUpdateSpeed.Benchmark,
-    FailoverSpeed.Benchmark,
-    DatabaseRestartSpeed.Benchmark,
-    IngressSpeed.Benchmark,
-    StrangerMemory.Benchmark,
-    DnsSpeed.Benchmark,
-    RegistrySpeed.Benchmark,
-    CostAtRest.Benchmark,
-];
-
-// The benchmarks run sequentially in this order, so that each has the machine to itself.
-Benchmark[] all =
-[
-    .. summary,
-    PackageSize.Benchmark,
-    ComposeReading.Benchmark,
-    UsageHistoryMemory.Benchmark,
-    TokenTiming.Benchmark,
-    ReleaseSpeed.Benchmark,
-    ProjectSpeed.Benchmark,
-    ChangeSpeed.Benchmark,
-    ServerUnderStrain.Benchmark,
-    OpenPages.Benchmark,
-    SessionScale.Benchmark,
-    Growth.Benchmark,
-    FiftyNodes.Benchmark,
-    AlertSpeed.Benchmark,
-    NodeLossSpeed.Benchmark,
-    ClusterDeploySpeed.Benchmark,
-    UpdateLossBesideSwarm.Benchmark,
-    VolumeMoveSpeed.Benchmark,
-    BackupSpeed.Benchmark,
-    RecoverySpeed.Load,
-    RecoverySpeed.Recovery,
-    DatabaseUpdateSpeed.Benchmark,
-    DatabaseUpgradeSpeed.Benchmark,
-    StandbyRepairCost.Benchmark,
-    MassFailureLoss.Benchmark,
-    ProjectFileSpeed.Benchmark,
-    FileMergeSpeed.Benchmark,
-    KeptLogSpeed.Search,
-    KeptLogSpeed.Update,
-    OutageTable.Benchmark,
-    GitSourceCost.Push,
-    GitSourceCost.AtRest,
-    BuildSpeed.Benchmark,
-    PortForwardSpeed.Benchmark,
-    ProvisioningSpeed.Benchmark,
-    ImageTransferSpeed.Benchmark,
-    ImageEditSpeed.Benchmark,
-    EndpointSpeed.Benchmark,
-    RoutingRecoverySpeed.Benchmark,
-    PageSpeed.Benchmark,
-    FirstVisitSpeed.Benchmark,
-    TrafficSpeed.Vip,
-    TrafficSpeed.Mesh,
-];
+if (args is [PlainYarp.Command, var http, var https, var pem, var origin])
+{
+    await PlainYarp.RunAsync(
+        int.Parse(http, CultureInfo.InvariantCulture),
+        int.Parse(https, CultureInfo.InvariantCulture),
+        pem,
+        origin
+    );
+    return 0;
+}
 
 if (args is ["--list"])
 {
-    foreach (var benchmark in all)
+    foreach (var benchmark in BenchmarkList.All)
         Console.WriteLine($"{benchmark.Name, -20} {benchmark.Summary}");
     return 0;
 }
 
-var chosen = all.Where(b =>
-        args.Length == 0 || args.Contains(b.Name) || (args.Contains("summary") && summary.Contains(b))
-    )
-    .ToList();
+var chosen = BenchmarkList.Choose(args);
 if (chosen.Count == 0)
 {
-    var names = string.Join(", ", all.Select(b => b.Name));
+    var names = string.Join(", ", BenchmarkList.All.Select(b => b.Name));
     await Console.Error.WriteLineAsync($"No benchmark is called {string.Join(", ", args)}. There are: {names}.");
     return 2;
 }
@@ -97,6 +41,7 @@ var binary = Environment.GetEnvironmentVariable("GANTRY_BINARY")
     );
 var run = new BenchmarkRun(binary, TimeProvider.System);
 var results = new ResultsFile(Path.Combine("benchmarks", "RESULTS.md"), TimeProvider.System);
+var isWholeSummary = BenchmarkList.Summary.All(chosen.Contains);
 List<Figure> measured = [];
 foreach (var benchmark in chosen)
 {
@@ -105,12 +50,12 @@ foreach (var benchmark in chosen)
     foreach (var figure in figures)
         Console.WriteLine(figure);
 
-    // Written after each: an interrupted run keeps what it has measured.
-    await results.WriteAsync(benchmark.Name, figures, interrupted.Token);
+    // The rows of the summary's benchmarks are all from one run, so that they agree with it.
+    if (isWholeSummary || !BenchmarkList.Summary.Contains(benchmark))
+        await results.WriteAsync(benchmark.Name, figures, interrupted.Token);
     measured.AddRange(figures);
 }
 
-// The summary never mixes runs.
-if (summary.All(chosen.Contains))
+if (isWholeSummary)
     await results.WriteSummaryAsync(measured, interrupted.Token);
 return measured.Exists(figure => figure.IsMissed) ? 1 : 0;

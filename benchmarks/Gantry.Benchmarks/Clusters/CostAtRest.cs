@@ -63,7 +63,7 @@ internal static class CostAtRest
                 (double)ProcessUsage.SumTicks(ourEnd, ourStart).Values.Sum()
                     / ProcessUsage.SumTicks(theirEnd, theirStart).Values.Sum(),
                 "×",
-                Target.AtMost(1.4)
+                Target.AtMost(1.3)
             )
             {
                 Comparison = new("CPU with 100 idle containers", "Swarm"),

@@ -1,214 +1,126 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Gantry.Model.Ingress;
+using Gantry.Host.Files;
 using Gantry.SystemTests.Ingress;
-using Gantry.SystemTests.Testing;
 using Gantry.Testing;
+using Gantry.Testing.Docker;
 
 namespace Gantry.Benchmarks.Servers;
 
-/// <summary>
-/// Requests through Gantry's ingress, that of the baseline, and Debian's Caddy: the same 500 hosts, the same tasks, one
-/// after the other.
-/// </summary>
+/// <summary>HTTPS requests through Gantry's ingress and its peers, in turns. The load and the tasks share the cores with the proxy.</summary>
 internal static partial class IngressSpeed
 {
-    public const string Baseline = "a920529f";
-
-    private const int Hosts = 500;
+    private const string Traefik = "Traefik 3.7";
+    private const string Nginx = "nginx 1.31";
     private const int Tasks = 10;
-    private const int Rounds = 5;
-
-    /// <summary>Also listed in the certificate, because wrk requests the name that it connects to.</summary>
-    private const string ServerName = "localhost";
+    private const int Rounds = 3;
 
     public static Benchmark Benchmark { get; } =
-        new(
-            "ingress",
-            "requests through the ingress over Caddy, 500 hosts, 32 connections, with and without TLS",
-            RunAsync
+        new("ingress", $"HTTPS requests on 64 connections, beside {Traefik}, {Nginx} and plain YARP", async (run, ct) =>
+            [.. await MeasureAsync(run.Binary, hosts: 1, ct), .. await MeasureAsync(run.Binary, hosts: 500, ct)]
         );
 
-    private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
+    private static async Task<List<Figure>> MeasureAsync(string binary, int hosts, CancellationToken ct)
     {
-        var folder = Directory.CreateTempSubdirectory("gb-ingress-");
-        try
-        {
-            using var tasks = new AnsweringTasks(Tasks);
-            var certificate = SelfSignedCertificate.Create(ServerName);
-            var (script, config) = (Path.Combine(folder.FullName, "hosts.lua"), CreateConfig(tasks, certificate));
-            await File.WriteAllTextAsync(script, Script, ct);
-            var (ours, caddys) = ((Ports.FindFree(), Ports.FindFree()), (Ports.FindFree(), Ports.FindFree()));
-            await using var gantry = await ProxyProcess.StartGantryAsync(
-                run.Binary,
-                folder.CreateSubdirectory("new"),
-                config,
-                ours,
-                ct
-            );
-            var baselines = (Ports.FindFree(), Ports.FindFree());
-            await using var baseline = await ProxyProcess.StartGantryAsync(
-                GantryBinary.GetBaseline(Baseline),
-                folder.CreateSubdirectory("old"),
-                config,
-                baselines,
-                ct
-            );
-            await using var caddy = await ProxyProcess.StartCaddyAsync(
-                folder,
-                FormatSites(tasks, caddys),
-                GetHost(0),
-                certificate,
-                caddys,
-                ct
-            );
-            return
-            [
-                .. (await CompareAsync([ours, baselines, caddys], script, ct)).SelectMany(scheme =>
-                    Figures(scheme.Key, scheme.Value)
-                ),
-            ];
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
-    }
+        using var folder = new WorkFolder("ingress");
+        using var tasks = new AnsweringTasks(Tasks);
+        var lineUp = new ProxyLineUp(new DirectoryInfo(folder.FullPath), tasks, hosts);
+        var ports = Enumerable.Range(0, 4).Select(_ => (Http: Ports.FindFree(), Https: Ports.FindFree())).ToList();
+        await using var gantry = await lineUp.StartGantryAsync(binary, ports[0], ct);
+        await using var traefik = await lineUp.StartTraefikAsync(ports[1], ct);
+        await using var nginx = await lineUp.StartNginxAsync(ports[2], ct);
+        await using var yarp = await lineUp.StartYarpAsync(ports[3], ct);
+        var script = lineUp.WriteLoadScript();
 
-    /// <param name="proxies">In the order of <see cref="Round"/>.</param>
-    private static async Task<Dictionary<string, List<Round>>> CompareAsync(
-        (int Http, int Https)[] proxies,
-        string script,
-        CancellationToken ct
-    )
-    {
-        var (plain, secure) = (new List<Round>(), new List<Round>());
-        for (var round = 0; round < Rounds; round++)
-        {
-            plain.Add(await LoadEachAsync(proxies.Select(proxy => $"http://{ServerName}:{proxy.Http}/")));
-            secure.Add(await LoadEachAsync(proxies.Select(proxy => $"https://{ServerName}:{proxy.Https}/")));
-        }
+        // The first round opens the connections to the tasks, and lets the runtime compile plain YARP.
+        List<Round> rounds = [];
+        while (rounds.Count <= Rounds)
+            rounds.Add(
+                new(
+                    await LoadAsync(gantry, 0),
+                    await LoadAsync(traefik, 1),
+                    await LoadAsync(nginx, 2),
+                    await LoadAsync(yarp, 3)
+                )
+            );
+        return Compare(rounds[1..], hosts == 1 ? "1 host" : $"{hosts} hosts", isHeadline: hosts == 1);
 
-        return new() { ["HTTP"] = plain, ["HTTPS"] = secure };
-
-        async Task<Round> LoadEachAsync(IEnumerable<string> urls)
-        {
-            List<Load> loads = [];
-            foreach (var url in urls)
-                loads.Add(await LoadAsync(url, script, ct));
-            return new(loads[0], loads[1], loads[2]);
-        }
+        Task<Load> LoadAsync(ProxyProcess proxy, int index) => SendLoadAsync(proxy, ports[index].Https, script, ct);
     }
 
     // Compare within each round, so that drift in the machine's speed affects both sides equally.
-    private static IEnumerable<Figure> Figures(string scheme, List<Round> rounds) =>
+    private static List<Figure> Compare(List<Round> rounds, string hosts, bool isHeadline)
+    {
+        var (rate, cpu) = (Median(round => round.Ours.PerSecond), Median(round => round.Ours.Microseconds));
+        return
         [
             new(
-                $"{scheme}, requests per second over {Baseline} ({Samples.Median(rounds.Select(p => p.Baseline.PerSecond)):#,0} /s)",
-                Samples.Median(rounds.Select(p => p.Ours.PerSecond / p.Baseline.PerSecond)),
+                $"{hosts}: requests a second ({rate:#,0}), over {Traefik}",
+                Median(round => round.Ours.PerSecond / round.Traefik.PerSecond),
                 "×",
-                Target.AtLeast(1)
-            ),
-            new(
-                $"{scheme}, requests per second over Caddy ({Samples.Median(rounds.Select(p => p.Ours.PerSecond)):#,0} /s)",
-                Samples.Median(rounds.Select(p => p.Ours.PerSecond / p.Caddy.PerSecond)),
-                "×"
+                Target.AtLeast(1.25)
             )
             {
-                Comparison =
-                    scheme == "HTTPS" ? new("An HTTPS request through the ingress", "Caddy", IsRate: true) : null,
+                Comparison = isHeadline ? new("An HTTPS request through the ingress", Traefik, IsRate: true) : null,
             },
             new(
-                $"{scheme}, p99 over Caddy ({Samples.Median(rounds.Select(p => p.Ours.P99Milliseconds)):0.0} ms)",
-                Samples.Median(rounds.Select(p => p.Ours.P99Milliseconds / p.Caddy.P99Milliseconds)),
+                $"{hosts}: CPU for a request ({cpu:0} µs), over {Nginx}",
+                Median(round => round.Ours.Microseconds / round.Nginx.Microseconds),
                 "×",
-                Target.AtMost(0.7)
+                Target.AtMost(1.8)
+            )
+            {
+                Comparison = isHeadline ? new("CPU for an HTTPS request", Nginx) : null,
+            },
+            new(
+                $"{hosts}: the same, over plain YARP",
+                Median(round => round.Ours.Microseconds / round.Yarp.Microseconds),
+                "×"
             ),
         ];
 
-    private static IngressConfig CreateConfig(AnsweringTasks tasks, SelfSignedCertificate certificate)
-    {
-        var route = new IngressRoute(tasks.Port) { Tls = "bench", AllowsHttp = true };
-        return new IngressConfig([
-            .. Enumerable
-                .Range(0, Hosts)
-                .Select(i => new IngressBackendService(
-                    "bench",
-                    $"web-{i}",
-                    [route with { Hosts = [GetHost(i)] }],
-                    [tasks.GetAddress(i)]
-                )),
-        ])
-        {
-            Certificates =
-            [
-                new IngressCertificate("bench", 1, [ServerName]) { Pem = certificate.Chain + certificate.Key },
-            ],
-        };
+        double Median(Func<Round, double> value) => Samples.Median(rounds.Select(value));
     }
 
-    private static string FormatSites(AnsweringTasks tasks, (int Http, int Https) ports) =>
-        string.Concat(
-            Enumerable
-                .Range(0, Hosts)
-                .Select(i =>
-                    $"http://{GetHost(i)}:{ports.Http}, https://{GetHost(i)}:{ports.Https} {{\n  reverse_proxy {tasks.GetAddress(i)}:{tasks.Port}\n}}\n"
-                )
-        );
-
-    private static string GetHost(int i) => $"web-{i}.example.com";
-
-    private static async Task<Load> LoadAsync(string url, string script, CancellationToken ct)
+    private static async Task<Load> SendLoadAsync(ProxyProcess proxy, int port, string script, CancellationToken ct)
     {
-        using var wrk = Process.Start(
-            new ProcessStartInfo("wrk", ["-t1", "-c32", "-d5s", "--latency", "-s", script, url])
-            {
-                RedirectStandardOutput = true,
-            }
-        ) ?? throw new InvalidOperationException("wrk did not start.");
-        var output = await wrk.StandardOutput.ReadToEndAsync(ct);
-        await wrk.WaitForExitAsync(ct);
+        const int Seconds = 4;
+        var before = ReadCpuTime(proxy);
+        var output = await HostTool.RunAsync(
+            ct,
+            "wrk",
+            "-t1",
+            "-c64",
+            $"-d{Seconds}s",
+            "-s",
+            script,
+            $"https://{ProxyLineUp.ServerName}:{port}/"
+        );
         if (
             output.Contains("Non-2xx", StringComparison.Ordinal)
             || output.Contains("Socket errors", StringComparison.Ordinal)
         )
-            throw new InvalidOperationException($"Some answers of {url} were wrong: {output}");
-        var slowest = SlowestLine().Match(output);
-        var unit = slowest.Groups[2].Value switch
-        {
-            "us" => 0.001,
-            "ms" => 1,
-            _ => 1_000,
-        };
-        return new Load(
-            double.Parse(RateLine().Match(output).Groups[1].Value, CultureInfo.InvariantCulture),
-            double.Parse(slowest.Groups[1].Value, CultureInfo.InvariantCulture) * unit
-        );
+            throw new InvalidOperationException($"Some answers were wrong: {output}");
+
+        var requests = double.Parse(RequestCount().Match(output).Groups[1].Value, CultureInfo.InvariantCulture);
+        return new Load(requests / Seconds, (ReadCpuTime(proxy) - before).TotalMicroseconds / requests);
     }
 
-    /// <summary>A wrk script that sends each request to the next host.</summary>
-    private static string Script =>
-        $$"""
-            local requests, i = {}, 0
-            function init(args)
-              for host = 1, {{Hosts}} do
-                requests[host] = wrk.format("GET", "/", {["Host"] = "web-" .. (host - 1) .. ".example.com", ["User-Agent"] = "Mozilla/5.0 (X11; Linux x86_64)", ["Accept"] = "text/html"})
-              end
-            end
-            function request()
-              i = i % {{Hosts}} + 1
-              return requests[i]
-            end
-            """;
+    /// <summary>Includes the children, in which Gantry and nginx serve requests.</summary>
+    private static TimeSpan ReadCpuTime(ProxyProcess proxy) =>
+        proxy
+            .ListProcesses()
+            .Aggregate(TimeSpan.Zero, (sum, id) =>
+            {
+                using var process = Process.GetProcessById(id);
+                return sum + process.TotalProcessorTime;
+            });
 
-    [GeneratedRegex(@"Requests/sec:\s*([0-9.]+)")]
-    private static partial Regex RateLine();
+    [GeneratedRegex(@"([0-9]+) requests in ")]
+    private static partial Regex RequestCount();
 
-    [GeneratedRegex(@"99%\s+([0-9.]+)(us|ms|s)")]
-    private static partial Regex SlowestLine();
+    private sealed record Load(double PerSecond, double Microseconds);
 
-    private sealed record Load(double PerSecond, double P99Milliseconds);
-
-    private sealed record Round(Load Ours, Load Baseline, Load Caddy);
+    private sealed record Round(Load Ours, Load Traefik, Load Nginx, Load Yarp);
 }

@@ -5,8 +5,7 @@ using Microsoft.Playwright;
 namespace Gantry.SystemTests.Clients;
 
 /// <summary>
-/// The web UI with more tasks than a page should render: each can still be found. How long frames take is in
-/// <c>./dev bench page</c>.
+/// The web UI with more tasks than a page should render: each can still be found.
 /// </summary>
 public sealed class PageScaleTests
 {

@@ -146,15 +146,9 @@ internal sealed class ProxyProcess : IAsyncDisposable
     }
 
     /// <summary>Returns the ID of the process that serves the requests of Gantry's ingress.</summary>
-    public int FindChild() =>
-        int.Parse(
-            string.Concat(
-                Directory
-                    .GetDirectories($"/proc/{_process.Id}/task")
-                    .Select(task => File.ReadAllText($"{task}/children"))
-            ),
-            CultureInfo.InvariantCulture
-        );
+    public int FindChild() => ListChildren().Single();
+
+    public IEnumerable<int> ListProcesses() => ListChildren().Prepend(_process.Id);
 
     public async ValueTask DisposeAsync()
     {
@@ -166,6 +160,11 @@ internal sealed class ProxyProcess : IAsyncDisposable
 
         _process.Dispose();
     }
+
+    private IEnumerable<int> ListChildren() =>
+        from task in Directory.GetDirectories($"/proc/{_process.Id}/task")
+        from child in File.ReadAllText($"{task}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries)
+        select int.Parse(child, CultureInfo.InvariantCulture);
 
     private static async Task<bool> AnswersAsync(HttpClient http, int port, string host, CancellationToken ct)
     {

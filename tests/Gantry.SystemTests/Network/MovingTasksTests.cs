@@ -6,8 +6,7 @@ namespace Gantry.SystemTests.Network;
 
 /// <summary>
 /// Clients on one machine send requests by name, by published port and through the ingress, while tasks on all machines
-/// come and go. <c>./dev test-long engines</c> runs it on newer engines, too. <c>./dev bench routing-recovery</c>
-/// measures how soon routing recovers.
+/// come and go. <c>./dev test-long engines</c> runs it on newer engines, too.
 /// </summary>
 [MostlyWaits]
 public sealed class MovingTasksTests

@@ -8,8 +8,6 @@ namespace Gantry.SystemTests.Testing;
 /// </summary>
 internal static class GantryBinary
 {
-    public const string BaselineCommit = "1dc70cc6";
-
     private static readonly AsyncLocal<string?> Other = new();
 
     private static readonly string Default = Environment.GetEnvironmentVariable("GANTRY_BINARY")
@@ -18,9 +16,6 @@ internal static class GantryBinary
         : System.IO.Path.Combine(AppContext.BaseDirectory, "gantry");
 
     public static string Path => Other.Value ?? Default;
-
-    /// <summary>The earlier build that most benchmarks compare with.</summary>
-    public static string Baseline => GetBaseline(BaselineCommit);
 
     /// <summary>Whether this is a JIT-compiled build instead of the published native binary.</summary>
     public static bool IsDebugBuild { get; } =

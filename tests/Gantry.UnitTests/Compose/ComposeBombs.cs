@@ -5,7 +5,7 @@ using Gantry.Model.Stacks;
 namespace Gantry.UnitTests.Compose;
 
 /// <summary>
-/// Compose files made to cost time or memory. Tests check that they are refused; a benchmark measures them.
+/// Compose files made to cost time or memory. Tests check that they are refused.
 /// </summary>
 internal static class ComposeBombs
 {

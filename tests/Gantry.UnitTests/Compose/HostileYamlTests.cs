@@ -6,7 +6,6 @@ namespace Gantry.UnitTests.Compose;
 
 /// <summary>
 /// S21, S22 and S23: files crafted to exhaust time or memory, or to gain unauthorized access.
-/// <c>./dev bench compose</c> measures the cost.
 /// </summary>
 public sealed class HostileYamlTests
 {

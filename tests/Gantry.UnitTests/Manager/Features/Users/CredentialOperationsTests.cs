@@ -46,8 +46,7 @@ public sealed class CredentialOperationsTests
     }
 
     /// <summary>
-    /// S07. The time to compare hashes does not reveal how much of a token matched. <c>./dev bench token-timing</c>
-    /// measures that.
+    /// S07. The time to compare hashes does not reveal how much of a token matched.
     /// </summary>
     [Fact]
     public async Task A_token_is_checked_by_its_hash_and_no_partial_match_is_accepted()
