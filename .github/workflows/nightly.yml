@@ -1,4 +1,4 @@
-# Runs all areas of `./dev test-system` each night, and what needs Engine 29 or Ubuntu.
+# Runs all areas of `./dev test-system` and the summary of the benchmarks each night, and what needs Engine 29 or Ubuntu.
 name: nightly
 
 on:
@@ -51,6 +51,31 @@ jobs:
         with:
           name: test-results-${{ matrix.engine }}
           path: artifacts/test-results
+
+  benchmarks:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: debian:12
+      options: --privileged --cgroupns host
+      volumes: [/var/cache/gantry-dev]
+    env:
+      DOTNET_SYSTEM_GLOBALIZATION_INVARIANT: 1
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl git
+      - uses: actions/checkout@v5
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      # A missed target exits with 1, and is no failure. The chart is written last, so only a complete run changes it.
+      - run: |
+          touch /tmp/started
+          ./dev bench summary || true
+          [ benchmarks/summary.svg -nt /tmp/started ]
+          cat benchmarks/RESULTS.md >>"$GITHUB_STEP_SUMMARY"
 
   builder-image:
     runs-on: ubuntu-24.04
