@@ -113,7 +113,7 @@ public sealed class CommandTests
 
         await new CliRun(server).RunAsync(line.Split(' '));
 
-        var request = Assert.Single(server.Requests, sent => sent.Call != "GET /v1/stacks/shop/inputs");
+        var request = Assert.Single(server.Requests, sent => sent.Call != "GET /v1/stacks/shop/inputs?trees=true");
         Assert.Equal(call, request.Call);
         Assert.Contains(body, request.Body);
     }
