@@ -17,7 +17,7 @@ internal sealed class FeatureSpeed(LabCluster cluster, TimeProvider time)
 
     private const string Connect = """
         gantry token create bench --role admin >token
-        grpcurl -cacert "$CA" -H "authorization: Bearer $(<token)" -protoset-out api.protoset "$API" describe
+        grpcurl -cacert "$CA" -H "authorization: Bearer $(<token)" -protoset-out api.protoset "$API" describe >/dev/null
         gantry node cordon "$WORKER"; touch target
         """;
 
@@ -34,11 +34,8 @@ internal sealed class FeatureSpeed(LabCluster cluster, TimeProvider time)
         CancellationToken ct
     )
     {
-        await using var cluster = await LabCluster.StartAsync(workers: 1, ct);
-        await cluster.AllowLateHeartbeatsAsync(ct);
-        var speed = new FeatureSpeed(cluster, time);
-        var usual = await speed.MeasureAsync(workload, workload.UsualSize, ct);
-        var large = await speed.MeasureAsync(workload, Growth * workload.UsualSize, ct);
+        var usual = await MeasureOnNewClusterAsync(workload.UsualSize);
+        var large = await MeasureOnNewClusterAsync(Growth * workload.UsualSize);
         var pairs = usual.Zip(large, (before, after) => (Usual: before, Large: after)).ToList();
         var slowest = pairs.MaxBy(pair => pair.Large.Seconds / pair.Usual.Seconds);
         var fattest = pairs.MaxBy(pair => pair.Large.Megabytes / pair.Usual.Megabytes);
@@ -58,6 +55,13 @@ internal sealed class FeatureSpeed(LabCluster cluster, TimeProvider time)
                 Target.AtMost(MaxGrowth)
             ),
         ];
+
+        async Task<List<Cost>> MeasureOnNewClusterAsync(int size)
+        {
+            await using var cluster = await LabCluster.StartAsync(workers: 1, ct);
+            await cluster.AllowLateHeartbeatsAsync(ct);
+            return await new FeatureSpeed(cluster, time).MeasureAsync(workload, size, ct);
+        }
     }
 
     private static Figure Compare(Workload workload, Cost cost)
@@ -79,7 +83,7 @@ internal sealed class FeatureSpeed(LabCluster cluster, TimeProvider time)
 
     private async Task<List<Cost>> MeasureAsync(Workload workload, int size, CancellationToken ct)
     {
-        var shell = new GantryCommand(Directory.CreateDirectory($"{cluster.ClientFolder}/{size}").FullName)
+        var shell = new GantryCommand(cluster.ClientFolder)
         {
             Network = cluster.ServerMachine.Network,
             ["N"] = $"{size}",
@@ -114,7 +118,6 @@ internal sealed class FeatureSpeed(LabCluster cluster, TimeProvider time)
             );
         }
 
-        await TimeAsync(workload.TearDown);
         return costs;
 
         async Task<double> TimeAsync(string script)

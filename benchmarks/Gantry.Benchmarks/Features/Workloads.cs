@@ -23,7 +23,6 @@ internal static class Workloads
         }
         """;
 
-    private const string Remove = "gantry stack rm app --volumes --yes";
     private const string Hash = "tar -c files | openssl sha256";
     private const string Restic = "RESTIC_PASSWORD=bench restic -q --cache-dir restic-cache -r restic";
 
@@ -37,7 +36,6 @@ internal static class Workloads
             for n in $(seq "$N"); do service s$n 'environment: [V=$V]'; done | project >compose.yaml
             echo V=0 >.env; gantry up --yes; compose up -d
             """,
-            $"{Remove}; compose down",
             new Job("`config`", "gantry config", "Compose", "compose config"),
             new Job("`up` without a change", "gantry up --yes", "Compose", "compose up -d") { IsHeadline = true },
             new Job("`plan`", "V=1 gantry plan", "Compose's dry run", "V=1 compose up -d --dry-run"),
@@ -58,7 +56,6 @@ internal static class Workloads
             seq -f 'V%.0f=value' "$N" >.env
             service web "env_file: .env, deploy: {replicas: 0}, ports: ['20000-$((19999 + N)):20000-$((19999 + N))/udp']" | project >compose.yaml
             """,
-            "",
             new Job("`validate`", "gantry validate", "Compose's `config`", "compose config -q"),
             new Job("`plan`", "gantry plan", "Compose's `config`", "compose config -q")
         ),
@@ -67,7 +64,6 @@ internal static class Workloads
             2_000,
             "mounted files",
             "copy_files; service web 'volumes: [./files:/files:ro]' | project >compose.yaml; up",
-            Remove,
             new Job("`up` without a change", "gantry up --yes", "hashing them", Hash) { MaxRatio = 1 },
             // The watch for a failure that follows has a fixed length.
             new Job("`up` with one changed file, until it is there", UpUntilMounted, "hashing them", Hash)
@@ -86,7 +82,6 @@ internal static class Workloads
             up; tar -cC files . | gantry exec -T web tar -xC /data
             gantry backup run app_web; {{Restic}} init; {{Restic}} backup files
             """,
-            Remove,
             new Job("`backup run` without a change", "gantry backup run app_web", "restic", $"{Restic} backup files")
             {
                 MaxRatio = 1.2,
@@ -145,7 +140,6 @@ internal static class Workloads
             50,
             "MB",
             "service web '' | project >compose.yaml; up",
-            Remove,
             new Job(
                 "`exec` with a pipe out",
                 $"gantry exec -T web {Zeros} | {CountsAll}",
@@ -175,7 +169,6 @@ internal static class Workloads
             gantry exec -T web sh -c 'cat >/proc/1/fd/1' <lines
             until [ "$(docker logs "$(<id)" | wc -l)" = "$N" ]; do sleep 0.1; done
             """,
-            Remove,
             new Job("`logs`", "gantry logs web >out", "docker", "docker logs $(<id) >out")
             {
                 MaxRatio = 1.3,
@@ -207,7 +200,7 @@ internal static class Workloads
     private const string Discards = "dd of=/dev/null bs=1M status=none";
 
     private const string UpUntilMounted = """
-        gantry up --yes --detach
+        gantry up --yes >/dev/null 2>&1 &
         until docker ps -qf name=app-web | head -n 1 | xargs -I ID docker exec ID cat /files/changed 2>/dev/null | cmp -s files/changed; do sleep 0.05; done
         """;
 }
