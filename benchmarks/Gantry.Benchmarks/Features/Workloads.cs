@@ -36,7 +36,7 @@ internal static class Workloads
             for n in $(seq "$N"); do service s$n 'environment: [V=$V]'; done | project >compose.yaml
             echo V=0 >.env; gantry up --yes; compose up -d
             """,
-            new Job("`config`", "gantry config", "Compose", "compose config"),
+            new Job("`stack config`", "gantry stack config", "Compose", "compose config"),
             new Job("`up` without a change", "gantry up --yes", "Compose", "compose up -d") { IsHeadline = true },
             new Job("`plan`", "V=1 gantry plan", "Compose's dry run", "V=1 compose up -d --dry-run"),
             new Job("`ps`", "gantry ps", "Compose", "compose ps"),
