@@ -1,6 +1,6 @@
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gantry.Cli.Output;
+using Gantry.Model.Ids;
 using Gantry.Model.Users;
 
 namespace Gantry.Cli.Client;
@@ -61,9 +61,7 @@ internal static class ApiClientConfigurationResolver
     {
         var authorities = new X509Certificate2Collection();
         authorities.ImportFromPem(pem);
-        return authorities.Any(authority =>
-            Convert.ToHexStringLower(SHA256.HashData(authority.RawData)) == fingerprint
-        );
+        return authorities.Any(authority => StableHash.ComputeSha256Hex(authority.RawData) == fingerprint);
     }
 
     private static ApiClientConfiguration WithToken(ApiClientConfiguration target, Func<string, string?> getVariable)

@@ -60,7 +60,7 @@ internal static class CaReplacementDetector
                 return null;
             return new PresentedAuthority(
                 issuer.ExportCertificatePem(),
-                Convert.ToHexStringLower(SHA256.HashData(issuer.RawData)),
+                StableHash.ComputeSha256Hex(issuer.RawData),
                 answer.FindHeader(ClusterLocator.ProofHeader)
             );
         }

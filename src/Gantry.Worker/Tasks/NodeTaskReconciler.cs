@@ -51,7 +51,7 @@ internal sealed partial class NodeTaskReconciler(
     public ValueTask PostAsync(NodeTaskReconcilerMessage input, CancellationToken ct) =>
         _inputs.Writer.WriteAsync(input, ct);
 
-    /// <summary>Wakes the runner of a container that has changed. A restart so never waits for what this loop is doing.</summary>
+    /// <summary>Wakes the runner of a container that has changed, so that a restart never waits for this loop.</summary>
     public ValueTask ReportChangeAsync(TaskId id, CancellationToken ct)
     {
         // The loop may be about to create the runner, from a list that is older than the change.

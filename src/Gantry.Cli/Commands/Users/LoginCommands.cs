@@ -5,6 +5,7 @@ using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
+using Gantry.Model.Ids;
 using Gantry.Model.Users;
 
 namespace Gantry.Cli.Commands.Users;
@@ -185,7 +186,7 @@ internal static class LoginCommands
     public static string GetFingerprint(string authority)
     {
         using var certificate = X509Certificate2.CreateFromPem(authority);
-        return Convert.ToHexStringLower(SHA256.HashData(certificate.RawData));
+        return StableHash.ComputeSha256Hex(certificate.RawData);
     }
 
     /// <summary>Returns the CA of a server as PEM, if it has the expected fingerprint. Without one, it asks the user.</summary>
