@@ -31,9 +31,13 @@ internal sealed partial class ImageGarbageCollector(
     // A disk can stay full for weeks, and registries limit the number of requests.
     private static readonly TimeSpan RegistryInterval = TimeSpan.FromMinutes(10);
 
+    // An image counts as used when a list shows a container of it. The engine needs much CPU for such a list.
+    private static readonly TimeSpan ContainerListInterval = TimeSpan.FromHours(1);
+
     private volatile IReadOnlyList<string>? _keep;
     private volatile IReadOnlyList<string> _spare = [];
     private DateTimeOffset _nextRegistryCheck;
+    private DateTimeOffset _nextContainerList;
     private string? _engineFolder;
 
     /// <summary>Sets the images that services still refer to. Nothing is removed before the first call.</summary>
@@ -53,21 +57,13 @@ internal sealed partial class ImageGarbageCollector(
 
         _engineFolder = new EngineHostSettings().FindImageFolder(await engine.GetInfoAsync(ct));
         var images = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
-        var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
-        var plan = ImageGarbageCollectionPlan.Create(
-            pulled.All,
-            images,
-            containers,
-            keep,
-            IsDiskFull(),
-            time.GetUtcNow()
-        );
+        var wasFull = IsDiskFull();
+        var (plan, containers) = await PlanAsync(images, keep, wasFull, ct);
         foreach (var id in plan.Gone)
             pulled.Forget(id);
         pulled.Use(plan.Used, time.GetUtcNow());
         foreach (var tag in plan.ToUntag)
             await engine.Images.RemoveAsync(tag, force: false, ct);
-        var wasFull = IsDiskFull();
         var spare =
             wasFull && time.GetUtcNow() >= _nextRegistryCheck ? await FindSpareAsync(plan, images, containers, ct) : [];
 
@@ -136,6 +132,25 @@ internal sealed partial class ImageGarbageCollector(
                 LogLater(ex.Message);
             }
         }
+    }
+
+    private async Task<(ImageGarbageCollectionPlan, IReadOnlyList<ContainerSummary>)> PlanAsync(
+        IReadOnlyList<ImageSummary> images,
+        IReadOnlyList<string> keep,
+        bool isDiskFull,
+        CancellationToken ct
+    )
+    {
+        var now = time.GetUtcNow();
+
+        // A container can only keep an image.
+        var plan = ImageGarbageCollectionPlan.Create(pulled.All, images, containers: [], keep, isDiskFull, now);
+        if (plan is { ToRemove: [], ToUntag: [] } && !isDiskFull && now < _nextContainerList)
+            return (plan, []);
+
+        var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
+        _nextContainerList = now + ContainerListInterval;
+        return (ImageGarbageCollectionPlan.Create(pulled.All, images, containers, keep, isDiskFull, now), containers);
     }
 
     /// <summary>Tags the images from no registry that a revision can return to, also if no task has run them here.</summary>

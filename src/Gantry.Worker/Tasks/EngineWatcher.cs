@@ -61,6 +61,7 @@ internal sealed partial class EngineWatcher(
                 // Changes from before the subscription are found by a full comparison, not by requesting old events:
                 // the engine keeps only the last 256, and none from before its own start.
                 context.Networks.Forget();
+                tasks.RecordActivity();
                 await tasks.PostAsync(new NodeTaskReconcilerMessage.Resync(), ct);
                 await foreach (var engineEvent in context.Engine.WatchEventsAsync(filter, since: null, ct))
                     await HandleAsync(engineEvent, ct);
@@ -84,6 +85,9 @@ internal sealed partial class EngineWatcher(
 
     private async Task HandleAsync(EngineEvent engineEvent, CancellationToken ct)
     {
+        // Health checks cause these all the time.
+        if (!engineEvent.Action.StartsWith("exec_", StringComparison.Ordinal))
+            tasks.RecordActivity();
         if (GantryObjectLabels.FindTaskId(engineEvent.Actor.Attributes) is not { } id)
             return;
         if (engineEvent.Action == "kill")
@@ -114,13 +118,17 @@ internal sealed partial class EngineWatcher(
 
     private async Task PingAsync(CancellationToken ct)
     {
-        while (true)
+        var recovery = Task.CompletedTask;
+        while (!ct.IsCancellationRequested)
         {
             try
             {
                 await context.Engine.PingAsync(ct);
                 Become(_listTimeouts >= DeadlockThreshold ? DeadlockMessage : null);
-                await RecoverVolumesAsync(ct);
+
+                // It may delete a large copy, and restarts wait for this loop after an outage of the engine.
+                if (recovery.IsCompleted)
+                    recovery = RecoverVolumesAsync(ct);
             }
             catch (EngineException ex) when (!ct.IsCancellationRequested)
             {
@@ -134,8 +142,9 @@ internal sealed partial class EngineWatcher(
 
             // Containers wait for their restart until the engine is seen again, and are replaced if that takes long.
             await Task.WhenAny(Turn, Task.Delay(_problem is null ? PingInterval : PingIntervalWhileDown, time, ct));
-            ct.ThrowIfCancellationRequested();
         }
+
+        await recovery;
     }
 
     // Detects a deadlocked engine. A ping takes none of the engine's locks, but listing networks takes the locks that
@@ -172,8 +181,9 @@ internal sealed partial class EngineWatcher(
         {
             await context.VolumeContents.RecoverAsync(ct);
         }
-        catch (EngineException ex) when (!ct.IsCancellationRequested)
+        catch (Exception ex) when (!ct.IsCancellationRequested)
         {
+            // Loop boundary.
             LogLeft(ex.Message);
         }
     }

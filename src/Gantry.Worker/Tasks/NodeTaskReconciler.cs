@@ -30,6 +30,9 @@ internal sealed partial class NodeTaskReconciler(
     /// <summary>Events can be lost. This is how long a lost one can go unnoticed.</summary>
     private static readonly TimeSpan ResyncInterval = TimeSpan.FromSeconds(10);
 
+    /// <summary>With containerd's image store, a list costs the engine 3 ms of CPU for each container.</summary>
+    private static readonly TimeSpan QuietListInterval = TimeSpan.FromMinutes(10);
+
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly Channel<NodeTaskReconcilerMessage> _inputs = Channel.CreateBounded<NodeTaskReconcilerMessage>(
@@ -41,6 +44,8 @@ internal sealed partial class NodeTaskReconciler(
     private readonly OrphanContainerRemover _orphans = new(context, log);
     private bool _hasFullSet;
     private bool _isRestored;
+    private volatile bool _isQuiet;
+    private long _listedAt;
 
     /// <summary>The current runners, for streams and usage.</summary>
     public IReadOnlyList<TaskRunner> Current => context.Runners.Current;
@@ -50,6 +55,9 @@ internal sealed partial class NodeTaskReconciler(
     /// <summary>Waits if the inbox is full: the session slows down, but nothing is lost.</summary>
     public ValueTask PostAsync(NodeTaskReconcilerMessage input, CancellationToken ct) =>
         _inputs.Writer.WriteAsync(input, ct);
+
+    /// <summary>Makes the next resync list the containers. An engine loses events only among others, or with its stream.</summary>
+    public void RecordActivity() => _isQuiet = false;
 
     /// <summary>Wakes the runner of a container that has changed, so that a restart never waits for this loop.</summary>
     public ValueTask ReportChangeAsync(TaskId id, CancellationToken ct)
@@ -79,12 +87,14 @@ internal sealed partial class NodeTaskReconciler(
                     // The engine's containers must be known before any is created: otherwise a task could get a second
                     // container.
                     LogEngineFailed(ex.Message);
+                    RecordActivity();
                     await Task.Delay(RetryDelay, time, stoppingToken);
                 }
                 catch (Exception ex) when (!stoppingToken.IsCancellationRequested)
                 {
                     // Loop boundary: a dropped assignment is never sent again.
                     LogFailed(ex);
+                    RecordActivity();
                     await Task.Delay(RetryDelay, time, stoppingToken);
                 }
             }
@@ -119,6 +129,9 @@ internal sealed partial class NodeTaskReconciler(
 
     private async Task HandleAsync(NodeTaskReconcilerMessage input, CancellationToken ct)
     {
+        if (input is not NodeTaskReconcilerMessage.Resync)
+            RecordActivity();
+
         switch (input)
         {
             case NodeTaskReconcilerMessage.AssignmentsReceived(var assignments):
@@ -338,21 +351,39 @@ internal sealed partial class NodeTaskReconciler(
         if (!_hasFullSet && _runners.Count == 0)
             return;
 
+        if (!_isQuiet || time.GetElapsedTime(_listedAt) >= QuietListInterval || Current.Any(MayHaveEnded))
+            await CompareContainersAsync(ct);
+        if (!_hasFullSet)
+            return;
+
+        await context.Networks.InspectExternalNetworksAsync(ct);
+        await context.Networks.RemoveUnusedAsync(GetNetworksInUse(), ct);
+        onMoved(GetResolverClients());
+    }
+
+    private bool MayHaveEnded(TaskRunner runner) =>
+        runner.IsMissed
+        || (runner.Container is { Phase: ContainerPhase.Running } container && !context.Processes.IsRunning(container));
+
+    private async Task CompareContainersAsync(CancellationToken ct)
+    {
+        // Set first, so that an event during the call counts for the next resync.
+        (_isQuiet, _listedAt) = (true, time.GetTimestamp());
         var containers = await ListAsync(ct);
         foreach (var (id, running) in _runners)
         {
             var known = running.Runner.Container;
             var found = containers.GetValueOrDefault(id);
             if (known?.Id != found?.Id || known?.Phase != found?.Phase || running.Runner.IsMissed)
+            {
                 running.Runner.MarkStale();
+                RecordActivity();
+            }
         }
 
-        if (!_hasFullSet)
-            return;
         RemoveOrphans(containers, ct);
-        await context.Networks.InspectExternalNetworksAsync(ct);
-        await context.Networks.RemoveUnusedAsync(GetNetworksInUse(), ct);
-        onMoved(GetResolverClients());
+        if (_orphans.HasRemovals)
+            RecordActivity();
     }
 
     private async Task<Dictionary<TaskId, ObservedTaskContainer>> ListAsync(CancellationToken ct)

@@ -16,6 +16,9 @@ internal sealed partial class OrphanContainerRemover(TaskRunnerContext context, 
 
     private readonly Dictionary<string, Task> _removals = [];
 
+    /// <summary>Whether the last call of <see cref="Remove"/> has left any that runs, or may have failed.</summary>
+    public bool HasRemovals => _removals.Count > 0;
+
     /// <summary>Idempotent: containers that are already being removed are skipped.</summary>
     public void Remove(IEnumerable<KeyValuePair<TaskId, ObservedTaskContainer>> orphans, CancellationToken ct)
     {

@@ -242,6 +242,32 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_quiet_node_lists_its_containers_only_when_a_process_is_gone()
+    {
+        var task = _worker.NewTask("sim:runs");
+        await StartAsync(Full(task));
+        await _worker.ReachesAsync(task, TaskState.Running);
+        var (lists, resyncs) = (0, 0);
+        _worker.Engine.Gate.Fault = call =>
+        {
+            if (call.Operation == "list containers")
+                Interlocked.Increment(ref lists);
+            if (call.Operation == "list networks")
+                Interlocked.Increment(ref resyncs);
+            return null;
+        };
+
+        await _worker.AdvanceUntilAsync(() => Volatile.Read(ref resyncs) >= 4);
+
+        Assert.InRange(Interlocked.Exchange(ref lists, 0), 1, 2);
+
+        Interlocked.Exchange(ref resyncs, 0);
+        _worker.Processes.Dead.Add(_worker.Tasks.Find(task.Id)!.Container!.Pid);
+        await _worker.AdvanceUntilAsync(() => Volatile.Read(ref resyncs) >= 2);
+        Assert.NotEqual(0, Volatile.Read(ref lists));
+    }
+
+    [Fact]
     public async Task A_network_is_removed_with_its_last_container_and_not_ten_seconds_later()
     {
         var task = Assert.Single(await RunOnFrontAsync(count: 1));
