@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using Gantry.Cli.Output;
 using Gantry.Client;
+using Gantry.Host.Streams;
 using Gantry.Model.Api;
 using Gantry.Model.Threading;
 using Gantry.Model.Users;
@@ -106,16 +107,15 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
     /// <summary>Reads one JSON object per line until the server ends the stream.</summary>
     public async IAsyncEnumerable<T> ReadLinesAsync<T>(
         ApiRequest<T> request,
+        Func<ReadOnlySpan<byte>, T> parse,
         [EnumeratorCancellation] CancellationToken ct
     )
-        where T : class
     {
-        var type = ApiJsonContext.Get<T>();
         await using var answer = await OpenAsync(request, ct);
-        using var reader = new StreamReader(answer.Body, Encoding.UTF8, bufferSize: 32 << 10);
-        while (await TranslateErrorsAsync(request, reader.ReadLineAsync(ct).AsTask()) is { } line)
+        await using var lines = answer.Body.ReadLinesAsync(parse, ct).GetAsyncEnumerator(ct);
+        while (await TranslateErrorsAsync(request, lines.MoveNextAsync().AsTask()))
         {
-            if (line.Length > 0 && JsonSerializer.Deserialize(line, type) is { } item)
+            foreach (var item in lines.Current)
                 yield return item;
         }
     }

@@ -24,13 +24,12 @@ internal sealed class EngineResponseStream(
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         using var timer = idleTimeout is { } span ? new CancellationTokenSource(span, time) : null;
-        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(
-            cancellationToken,
-            timer?.Token ?? default
-        );
+        using var linkedCts = timer is null
+            ? null
+            : CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timer.Token);
         try
         {
-            return await inner.ReadAsync(buffer, linkedCts.Token);
+            return await inner.ReadAsync(buffer, linkedCts?.Token ?? cancellationToken);
         }
         catch (Exception)
             when (timer is { IsCancellationRequested: true } && !cancellationToken.IsCancellationRequested)

@@ -35,10 +35,9 @@ internal sealed class LogLineAssembler(bool tty)
         {
             if (!outputs.TryGetValue(frame.Source, out var lines))
                 outputs[frame.Source] = lines = new LogLineAssembler(tty);
-            yield return
-            [
-                .. lines.Add(frame.Bytes.Span).Select(line => new OutputLine(frame.Source, line.At, line.Text)),
-            ];
+            yield return lines
+                .Add(frame.Bytes.Span)
+                .ConvertAll(line => new OutputLine(frame.Source, line.At, line.Text));
         }
 
         yield return
@@ -51,7 +50,7 @@ internal sealed class LogLineAssembler(bool tty)
     }
 
     /// <returns>The lines that this piece completes.</returns>
-    public IReadOnlyList<(DateTimeOffset At, string Text)> Add(ReadOnlySpan<byte> piece)
+    public List<(DateTimeOffset At, string Text)> Add(ReadOnlySpan<byte> piece)
     {
         if (!tty)
         {

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Text;
 
@@ -20,15 +21,23 @@ internal sealed class OutputFrameReader(Stream stream, Func<string, EngineExcept
     // allocate up to 4 GiB.
     private const int MaxFrameLength = 4 * 1024 * 1024;
 
+    private static readonly StreamPipeReaderOptions ReadAhead = new(
+        bufferSize: 128 << 10,
+        minimumReadSize: 64 << 10,
+        leaveOpen: true
+    );
+
     public IAsyncEnumerable<OutputFrame> ReadAsync(bool tty, CancellationToken ct) =>
         tty ? ReadRawAsync(ct) : ReadFramesAsync(ct);
 
     private async IAsyncEnumerable<OutputFrame> ReadFramesAsync([EnumeratorCancellation] CancellationToken ct)
     {
+        // A log has a frame for each line.
+        await using var frames = PipeReader.Create(stream, ReadAhead).AsStream();
         var header = new byte[HeaderLength];
-        while (await ReadHeaderAsync(header, ct))
+        while (await ReadHeaderAsync(frames, header, ct))
         {
-            var bytes = await ReadBodyAsync(header, ct);
+            var bytes = await ReadBodyAsync(frames, header, ct);
             if (header[0] == EngineErrorStream)
                 throw createError($"Docker closed the stream: {Encoding.UTF8.GetString(bytes).Trim()}");
             yield return new OutputFrame((OutputStreamType)header[0], bytes);
@@ -42,9 +51,9 @@ internal sealed class OutputFrameReader(Stream stream, Func<string, EngineExcept
             yield return new OutputFrame(OutputStreamType.StandardOutput, buffer.AsSpan(0, count).ToArray());
     }
 
-    private async Task<bool> ReadHeaderAsync(byte[] header, CancellationToken ct)
+    private async ValueTask<bool> ReadHeaderAsync(Stream frames, byte[] header, CancellationToken ct)
     {
-        var count = await stream.ReadAtLeastAsync(header, HeaderLength, throwOnEndOfStream: false, ct);
+        var count = await frames.ReadAtLeastAsync(header, HeaderLength, throwOnEndOfStream: false, ct);
         return count switch
         {
             HeaderLength => true,
@@ -55,7 +64,7 @@ internal sealed class OutputFrameReader(Stream stream, Func<string, EngineExcept
         };
     }
 
-    private async Task<byte[]> ReadBodyAsync(byte[] header, CancellationToken ct)
+    private async ValueTask<byte[]> ReadBodyAsync(Stream frames, byte[] header, CancellationToken ct)
     {
         var length = BinaryPrimitives.ReadUInt32BigEndian(header.AsSpan(4));
         if (header[0] is < 1 or > EngineErrorStream || length > MaxFrameLength)
@@ -64,7 +73,7 @@ internal sealed class OutputFrameReader(Stream stream, Func<string, EngineExcept
             );
 
         var bytes = GC.AllocateUninitializedArray<byte>((int)length);
-        var count = await stream.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
+        var count = await frames.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
         return count == bytes.Length
             ? bytes
             : throw createError($"the output ended in the middle of a frame ({count} of {length} bytes)");

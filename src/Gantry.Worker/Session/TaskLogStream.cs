@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text.Json;
 using Gantry.Model.Api;
 using Gantry.Model.Tasks;
 using Gantry.Model.Threading;
@@ -200,8 +199,7 @@ internal sealed class TaskLogStream(
 
         ValueTask WriteAsync(LogLine line)
         {
-            batch.Write(JsonSerializer.SerializeToUtf8Bytes(line, ApiJsonContext.Default.LogLine));
-            batch.Write("\n"u8);
+            LogLineFormat.Write(line, batch);
             return options.Follow || batch.WrittenCount >= BatchBytes ? SendBatchAsync() : ValueTask.CompletedTask;
         }
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text;
+using System.Text.Json;
 using Gantry.Cli.Commands.Events;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
@@ -44,7 +45,13 @@ internal static class AuditCommands
             .WithAction(shared, async (context, ct) =>
             {
                 var request = filters.Apply(context, AuditApi.Export, limit: null);
-                await foreach (var item in context.Api.ReadLinesAsync(request, ct))
+                await foreach (
+                    var item in context.Api.ReadLinesAsync(
+                        request,
+                        line => JsonSerializer.Deserialize(line, ApiJsonContext.Default.EventItem)!,
+                        ct
+                    )
+                )
                     context.Printer.WriteLine(
                         JsonFormatter.Format(item, ApiJsonContext.Default.EventItem, isIndented: false)
                     );

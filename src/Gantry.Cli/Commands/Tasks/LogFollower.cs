@@ -4,6 +4,7 @@ using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Client;
 using Gantry.Model.Api;
+using Gantry.Wire;
 
 namespace Gantry.Cli.Commands.Tasks;
 
@@ -26,7 +27,8 @@ internal sealed class LogFollower(ApiClient api, LogQuery query, TimeProvider ti
     {
         for (var next = query; ; next = Resume())
         {
-            await using var lines = api.ReadLinesAsync(next.AddTo(request), ct).GetAsyncEnumerator(ct);
+            await using var lines = api.ReadLinesAsync(next.AddTo(request), LogLineFormat.Read, ct)
+                .GetAsyncEnumerator(ct);
             while (await TryMoveNextAsync(lines) is { } hasLine)
             {
                 if (!hasLine)

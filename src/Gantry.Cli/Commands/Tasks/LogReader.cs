@@ -2,6 +2,7 @@ using Gantry.Cli.Output;
 using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
+using Gantry.Wire;
 
 namespace Gantry.Cli.Commands.Tasks;
 
@@ -78,7 +79,7 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
     private IAsyncEnumerable<LogLine> ReadLines(LogSource source, CancellationToken ct) =>
         query.Follow
             ? new LogFollower(context.Api, query, context.Time).ReadAsync(source.Request, ct)
-            : context.Api.ReadLinesAsync(query.AddTo(source.Request), ct);
+            : context.Api.ReadLinesAsync(query.AddTo(source.Request), LogLineFormat.Read, ct);
 
     private void Print(LogLine line, bool isOneTask)
     {

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Gantry.Host.Streams;
 using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
@@ -65,19 +66,18 @@ internal sealed class TaskLogReader(StateStore store, NodeClient nodeClient)
     )
     {
         await using var stream = await nodeClient.OpenAsync(node, command, ct);
-        using var reader = new StreamReader(stream, bufferSize: 32 << 10);
-        while (await reader.ReadLineAsync(ct) is { } text)
+        await foreach (var lines in stream.ReadLinesAsync(Parse, ct))
         {
-            if (text.Length > 0 && Parse(text) is { } line)
+            foreach (var line in lines)
                 yield return line;
         }
     }
 
-    private static LogLine? Parse(string text)
+    private static LogLine Parse(ReadOnlySpan<byte> line)
     {
         try
         {
-            return JsonSerializer.Deserialize(text, ApiJsonContext.Default.LogLine);
+            return LogLineFormat.Read(line);
         }
         catch (JsonException ex)
         {

@@ -1,6 +1,4 @@
-using System.Buffers;
 using System.IO.Pipelines;
-using System.Text.Json;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -203,7 +201,7 @@ internal sealed class TaskLogResponseWriter(StateStore store, NodeClient nodeCli
     /// <summary>Writes the available lines in batches: containers can log thousands of lines a second.</summary>
     private static async Task WriteAsync(IAsyncEnumerator<LogLine> lines, PipeWriter writer, CancellationToken ct)
     {
-        var unsent = 0;
+        var unsent = 0L;
         while (true)
         {
             var next = lines.MoveNextAsync();
@@ -215,10 +213,7 @@ internal sealed class TaskLogResponseWriter(StateStore store, NodeClient nodeCli
 
             if (!await next)
                 return;
-            var line = JsonSerializer.SerializeToUtf8Bytes(lines.Current, ApiJsonContext.Default.LogLine);
-            writer.Write(line);
-            writer.Write("\n"u8);
-            unsent += line.Length;
+            unsent += LogLineFormat.Write(lines.Current, writer);
         }
     }
 }

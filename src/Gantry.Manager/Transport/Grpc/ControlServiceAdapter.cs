@@ -1,7 +1,9 @@
 using System.Net.ServerSentEvents;
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
 using Gantry.Client.Routes;
+using Gantry.Host.Streams;
 using Gantry.Model.Api;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
@@ -23,6 +25,8 @@ internal sealed class ControlServiceAdapter(RequestDelegate rest)
     private static readonly JsonParser Parser = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
     private static readonly string[] CopiedHeaders = ["ETag", FailoverProtocol.StaleHeader];
 
+    private static readonly WriteOptions Buffered = new(WriteFlags.BufferHint);
+
     /// <returns>The encoded response.</returns>
     public Task<byte[]> CallAsync(MethodDescriptor method, IMessage request, ServerCallContext call) =>
         SendAsync(method, request, call, async (body, _) =>
@@ -40,8 +44,16 @@ internal sealed class ControlServiceAdapter(RequestDelegate rest)
     ) => SendAsync(method, request, call, async (body, isWatch) =>
         {
             var ct = call.CancellationToken;
-            await foreach (var json in isWatch ? ReadEventsAsync(body, ct) : ReadLinesAsync(body, ct))
-                await responses.WriteAsync(Encode(json, method), ct);
+            var batches = isWatch ? ReadEventsAsync(body, ct) : body.ReadLinesAsync(Encoding.UTF8.GetString, ct);
+            await foreach (var batch in batches)
+            {
+                foreach (var (index, json) in batch.Index())
+                {
+                    responses.WriteOptions = index < batch.Count - 1 ? Buffered : WriteOptions.Default;
+                    await responses.WriteAsync(Encode(json, method), ct);
+                }
+            }
+
             return true;
         });
 
@@ -94,26 +106,13 @@ internal sealed class ControlServiceAdapter(RequestDelegate rest)
     private static byte[] Encode(string json, MethodDescriptor method) =>
         Parser.Parse(json, method.OutputType).ToByteArray();
 
-    private static async IAsyncEnumerable<string> ReadEventsAsync(
+    private static async IAsyncEnumerable<List<string>> ReadEventsAsync(
         Stream body,
         [EnumeratorCancellation] CancellationToken ct
     )
     {
         await foreach (var item in SseParser.Create(body).EnumerateAsync(ct))
-            yield return $$"""{"{{item.EventType}}":{{item.Data}},"resumeAfter":"{{item.EventId}}"}""";
-    }
-
-    private static async IAsyncEnumerable<string> ReadLinesAsync(
-        Stream body,
-        [EnumeratorCancellation] CancellationToken ct
-    )
-    {
-        using var reader = new StreamReader(body);
-        while (await reader.ReadLineAsync(ct) is { } line)
-        {
-            if (line.Length > 0)
-                yield return line;
-        }
+            yield return [$$"""{"{{item.EventType}}":{{item.Data}},"resumeAfter":"{{item.EventId}}"}"""];
     }
 
     private static RpcException ToException(ApiProblem problem)
