@@ -19,13 +19,15 @@ internal sealed class BlobStore(string dataDirectory, TimeProvider time)
     private const string Algorithm = "sha256:";
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
+    private static readonly TimeSpan ParsedLifetime = TimeSpan.FromSeconds(30);
+
     private readonly Lock _lock = new();
     private readonly string _blobs = Path.Combine(dataDirectory, FolderName, "sha256");
     private readonly string _drafts = Path.Combine(dataDirectory, FolderName, "uploads");
 
     // When each file was last written, as of its verification. A file that changes afterwards is verified again.
     private readonly ConcurrentDictionary<string, DateTime> _verified = new();
-    private readonly ConcurrentDictionary<string, WeakReference> _parsed = new();
+    private readonly ConcurrentDictionary<string, object> _parsed = new();
     private long? _usedBytes;
     private int _lastDraft;
 
@@ -71,20 +73,27 @@ internal sealed class BlobStore(string dataDirectory, TimeProvider time)
         return bytes;
     }
 
-    /// <summary>Parses a blob, which one deploy does several times. The result stays only until memory is collected.</summary>
+    /// <summary>Parses a blob, which one deploy does several times. The result is kept for a short time.</summary>
     /// <returns>Null if the blob is missing or damaged.</returns>
     public async Task<T?> ParseAsync<T>(string digest, Func<Stream, T> parse, CancellationToken ct)
         where T : class
     {
         if (!await VerifyAsync(digest, ct))
             return null;
-        if (_parsed.GetValueOrDefault(digest)?.Target is T known)
+        if (_parsed.GetValueOrDefault(digest) is T known)
             return known;
 
         await using var content = new BufferedStream(OpenRead(digest), 1 << 14);
         var parsed = parse(content);
-        _parsed[digest] = new WeakReference(parsed);
+        if (_parsed.TryAdd(digest, parsed))
+            _ = ForgetLaterAsync();
         return parsed;
+
+        async Task ForgetLaterAsync()
+        {
+            await Task.Delay(ParsedLifetime, time, CancellationToken.None);
+            _parsed.TryRemove(digest, out _);
+        }
     }
 
     /// <summary>

@@ -4,7 +4,6 @@ namespace Gantry.Model.ProjectFiles;
 
 /// <summary>The form in which a tree is stored. A change to it changes all digests, and so replaces tasks.</summary>
 [JsonSourceGenerationOptions(
-    GenerationMode = JsonSourceGenerationMode.Metadata,
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault
 )]

@@ -13,13 +13,19 @@ internal static class CheckoutAccess
     /// <param name="sent">A folder comes before what is in it.</param>
     /// <param name="replaced">If no content differs at such a path, the user wants its owners and modes.</param>
     /// <param name="isDataFolder">Such a folder also keeps its mode against a default one. PostgreSQL refuses 0755.</param>
-    public static List<ProjectFile> Inherit(
+    public static IReadOnlyList<ProjectFile> Inherit(
         IReadOnlyList<ProjectFile> sent,
         ProjectTree? previous,
         IEnumerable<string> replaced,
         Func<string, bool> isDataFolder
     )
     {
+        if (
+            previous?.Files.Count == sent.Count
+            && sent.Zip(previous.Files).All(pair => IsSameEntry(pair.First, pair.Second))
+        )
+            return sent;
+
         var before = (previous?.Files ?? []).ToDictionary(file => file.Path);
         var exact = replaced
             .Where(path =>
@@ -44,6 +50,12 @@ internal static class CheckoutAccess
         return [.. sent.Select(file => done[file.Path].Result)];
     }
 
+    private static bool IsSameEntry(ProjectFile file, ProjectFile old) =>
+        file.Path == old.Path && IsSameKind(file, old) && file.HasSameAccess(old);
+
+    private static bool IsSameKind(ProjectFile file, ProjectFile old) =>
+        (old.IsFolder, old.LinkTarget is null) == (file.IsFolder, file.LinkTarget is null);
+
     private static ProjectFile InheritEntry(
         ProjectFile file,
         ProjectFile? old,
@@ -51,7 +63,7 @@ internal static class CheckoutAccess
         Func<string, bool> isDataFolder
     )
     {
-        if (old is null || (old.IsFolder, old.LinkTarget is null) != (file.IsFolder, file.LinkTarget is null))
+        if (old is null || !IsSameKind(file, old))
             return folder.Sent?.HasSameOwner(file) == true ? file.WithOwner(folder.Result) : file;
         if ((file.Mode & ~GroupWrite) is not (DefaultFileMode or ProjectFile.DefaultFolderMode))
             return file.WithOwner(old);

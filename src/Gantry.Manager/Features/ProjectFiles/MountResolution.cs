@@ -71,6 +71,9 @@ internal sealed record MountResolution(
     /// <summary>Tells the user who has run <c>chown</c> on a part of a source, or on a private file, why nothing changes.</summary>
     public void NoteKeptOwners(string root, IReadOnlyList<ProjectFile> sent, IReadOnlyList<ProjectFile> delivered)
     {
+        if (sent == delivered)
+            return;
+
         var paths = (
             from file in sent
             join other in delivered on file.Path equals other.Path

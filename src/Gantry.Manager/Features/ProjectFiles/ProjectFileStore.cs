@@ -33,8 +33,7 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
         CancellationToken ct
     )
     {
-        var packs = await OpenPacksAsync(stack, ct);
-        var missing = chunks.Distinct().Where(chunk => packs.FindPack(chunk) is null).ToList();
+        var missing = await ListMissingAsync(stack, chunks, ct);
         var (batch, bytes) = (new List<(string, byte[] Content)>(), 0);
         foreach (var chunk in missing)
         {
@@ -111,19 +110,15 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
         if (project.Trees.Count == 0)
             return [];
 
-        var (stack, packs) = (project.Stack.Name, await OpenPacksAsync(project.Stack.Name, ct));
+        var stack = project.Stack.Name;
+        ChunkPacks? packs = null;
         List<StoredProjectTree> records = [];
         foreach (var (digest, tree) in project.Trees)
         {
-            var used = tree.GetChunks()
-                .Select(chunk =>
-                    packs.FindPack(chunk)
-                    ?? throw new ChangeRefusedException(
-                        "Files of the project have not reached this manager. Deploy again. With the API, first upload the missingChunks of a dry run."
-                    )
-                );
+            var used = await FindPacksAsync(stack, digest, ct)
+                ?? ListPacks(tree, packs ??= await OpenPacksAsync(stack, ct));
             records.Add(
-                new StoredProjectTree(stack, digest, [.. used.Distinct()])
+                new StoredProjectTree(stack, digest, used)
                 {
                     TrackedBits = StoredProjectTree.EncodeTracked(tree),
                     Volume = project
@@ -177,12 +172,16 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
         CancellationToken ct
     )
     {
-        var packs = await OpenPacksAsync(plan.Stack, ct);
-        var missing = project
-            .Trees.Values.SelectMany(tree => tree.GetChunks())
-            .Distinct()
-            .Where(chunk => packs.FindPack(chunk) is null)
-            .ToList();
+        List<ProjectTree> added = [];
+        foreach (var (digest, tree) in project.Trees)
+        {
+            if (await FindPacksAsync(plan.Stack, digest, ct) is null)
+                added.Add(tree);
+        }
+
+        var missing = added is []
+            ? []
+            : await ListMissingAsync(plan.Stack, added.SelectMany(tree => tree.GetChunks()), ct);
         List<PlannedServiceChange> services = [];
         foreach (var service in plan.Services)
         {
@@ -223,6 +222,18 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
 
     private static string GetTreeLease(string stack) => $"trees of {stack}";
 
+    private static List<string> ListPacks(ProjectTree tree, ChunkPacks packs) =>
+        [
+            .. tree.GetChunks()
+                .Select(chunk =>
+                    packs.FindPack(chunk)
+                    ?? throw new ChangeRefusedException(
+                        "Files of the project have not reached this manager. Deploy again. With the API, first upload the missingChunks of a dry run."
+                    )
+                )
+                .Distinct(),
+        ];
+
     private static async Task TranslateErrorsAsync(Task work)
     {
         try
@@ -240,6 +251,25 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
         using var writer = blobs.CreateWriter(DiskBudget.Deploy);
         await writer.AppendAsync(new MemoryStream(content), store.Current.Settings.RegistryMaxBytes, ct);
         await leases.CommitAsync(lease, writer, writer.Digest);
+    }
+
+    /// <returns>Null unless the stack has stored this tree, and this manager has all its packs.</returns>
+    private async Task<IReadOnlyList<string>?> FindPacksAsync(string stack, string digest, CancellationToken ct)
+    {
+        if (store.Current.FindTree(stack, digest) is not { Packs: var packs })
+            return null;
+
+        leases.Hold(GetPackLease(stack), packs);
+        var isIntact = await packs
+            .ToAsyncEnumerable()
+            .AllAsync(async (pack, token) => await blobs.VerifyAsync(pack, token), ct);
+        return isIntact ? packs : null;
+    }
+
+    private async Task<List<string>> ListMissingAsync(string stack, IEnumerable<string> chunks, CancellationToken ct)
+    {
+        var packs = await OpenPacksAsync(stack, ct);
+        return [.. chunks.Where(chunk => packs.FindPack(chunk) is null).Distinct()];
     }
 
     private Task<ChunkPacks> OpenPacksAsync(string stack, CancellationToken ct)
