@@ -27,6 +27,8 @@ internal sealed class AccessLog(TimeProvider time)
         new BoundedChannelOptions(MaxPendingLines) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true }
     );
 
+    private volatile FormattedTime? _time;
+
     /// <summary>Adds a failed action and its cause to the request's log line.</summary>
     public static void RecordFailure(HttpContext http, string description, Exception? cause)
     {
@@ -45,7 +47,7 @@ internal sealed class AccessLog(TimeProvider time)
         _lines.Writer.TryWrite(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"{ClientAddress.FromContext(http)} - - [{time.GetUtcNow():dd/MMM/yyyy:HH:mm:ss} +0000] \"{request.Method} {Sanitize(target)} {request.Protocol}\" {http.Response.StatusCode} {http.Response.ContentLength?.ToString(CultureInfo.InvariantCulture) ?? "-"} \"{Sanitize(request.Headers.Referer.ToString())}\" \"{Sanitize(request.Headers.UserAgent.ToString())}\" {Sanitize(request.Headers.Host.ToString())} {service} {(long)elapsed.TotalMilliseconds}{failure}\n"
+                $"{ClientAddress.FromContext(http)} - - [{FormatTime()} +0000] \"{request.Method} {Sanitize(target)} {request.Protocol}\" {http.Response.StatusCode} {http.Response.ContentLength?.ToString(CultureInfo.InvariantCulture) ?? "-"} \"{Sanitize(request.Headers.Referer.ToString())}\" \"{Sanitize(request.Headers.UserAgent.ToString())}\" {Sanitize(request.Headers.Host.ToString())} {service} {(long)elapsed.TotalMilliseconds}{failure}\n"
             )
         );
     }
@@ -72,6 +74,17 @@ internal sealed class AccessLog(TimeProvider time)
         }
     }
 
+    private string FormatTime()
+    {
+        var now = time.GetUtcNow();
+        if (_time is { } last && last.Second == now.ToUnixTimeSeconds())
+            return last.Text;
+
+        var text = now.ToString("dd/MMM/yyyy:HH:mm:ss", CultureInfo.InvariantCulture);
+        _time = new(now.ToUnixTimeSeconds(), text);
+        return text;
+    }
+
     private async Task WriteWaitingAsync(RotatingLogFile file)
     {
         var text = new StringBuilder();
@@ -88,4 +101,6 @@ internal sealed class AccessLog(TimeProvider time)
         : text;
 
     private sealed record Failure(string Reason);
+
+    private sealed record FormattedTime(long Second, string Text);
 }
