@@ -14,6 +14,7 @@ internal sealed class ProjectTreeDraft : IDisposable
     private const string TreeFile = "tree.json";
 
     private readonly FolderHandle _root;
+    private readonly FolderTrail _trail;
     private readonly FolderWriter _writer;
     private readonly ProjectTree _tree;
     private readonly FileTime _now;
@@ -25,7 +26,8 @@ internal sealed class ProjectTreeDraft : IDisposable
         File.WriteAllBytes(Path.Combine(folder, TreeFile), json);
         _tree = ProjectTree.FromBytes(json);
         _root = FolderHandle.Open(folder);
-        _writer = new FolderWriter(_root);
+        _trail = new FolderTrail(_root);
+        _writer = new FolderWriter(_root, _trail);
 
         // With a fixed time, a web server would give a changed file of the same size its old ETag.
         _now = new FileTime(now.ToUnixTimeSeconds(), Nanoseconds: 0);
@@ -61,7 +63,11 @@ internal sealed class ProjectTreeDraft : IDisposable
         _root.FlushFileSystem();
     }
 
-    public void Dispose() => _root.Dispose();
+    public void Dispose()
+    {
+        _trail.Dispose();
+        _root.Dispose();
+    }
 
     private static IEnumerable<LocalFile> ListFiles(string folder)
     {

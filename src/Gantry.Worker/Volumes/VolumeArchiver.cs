@@ -14,7 +14,7 @@ namespace Gantry.Worker.Volumes;
 /// all others the engine does it: it reads and writes files of containers that never started, with their volumes
 /// mounted. So a helper container is created; that works for every driver, and needs no program in the image.
 /// </remarks>
-/// <param name="folder">Where archives are verified. They are also extracted there if the engine's folders cannot be accessed.</param>
+/// <param name="folder">Where archives are extracted if the engine's folders cannot be accessed.</param>
 internal sealed class VolumeArchiver(
     IEngine engine,
     NodeVolumeProvisioner volumes,
@@ -85,7 +85,7 @@ internal sealed class VolumeArchiver(
                 using var scratch = new ScratchFolder(
                     VolumeFolder.Find(await staging.CreateAsync(ct))?.DataPath ?? folder
                 );
-                await UnpackAsync(new ChunkedStreamReader(stream), scratch, ct);
+                await VolumeBackupExtractor.RunAsync(new ChunkedStreamReader(stream), scratch.DataPath, ct);
                 await volumes.ThrowIfUsedAsync(spec.Name, allowsTasks: isForced, ct);
                 await DiscardUnusedRestoreAsync(spec.Name, mustBePlain, ct);
                 notes.AddRange(
@@ -166,7 +166,7 @@ internal sealed class VolumeArchiver(
     /// <summary>Replaces the content of a volume with a tar archive.</summary>
     public Task WriteAsync(VolumeDetails volume, Stream archive, CancellationToken ct) =>
         VolumeFolder.Find(volume) is { HasPlainData: true } local
-            ? BlockingStream.RunAsync(archive, blocking => Extract(blocking, local.DataPath, ct), ct)
+            ? VolumeBackupExtractor.ExtractAsync(archive, local.DataPath, ct)
             : WithHelperAsync(
                 volume.Name,
                 isReadOnly: false,
@@ -237,40 +237,6 @@ internal sealed class VolumeArchiver(
         volumes.Markers.Write(volume, _ => new VolumeCopy(name, 0, VolumeCopyState.Incomplete));
         using var root = local.OpenData();
         new FolderWriter(root).Clear();
-    }
-
-    /// <summary>Verifies a backup, and then extracts it to <see cref="ScratchFolder.DataPath"/>.</summary>
-    private async Task UnpackAsync(Stream backup, ScratchFolder scratch, CancellationToken ct)
-    {
-        var options = new FileStreamOptions
-        {
-            Mode = FileMode.CreateNew,
-            Access = FileAccess.ReadWrite,
-            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-            Options = FileOptions.Asynchronous,
-        };
-        await using var file = new FileStream(Path.Combine(folder, $"restore-{Path.GetRandomFileName()}.tar"), options);
-
-        // The open file stays readable, and is gone even if this process is killed.
-        File.Delete(file.Name);
-        await VolumeArchiveChecksum.VerifyAsync(backup, file, ct);
-        var room = new DriveInfo(scratch.Path).AvailableFreeSpace;
-        if (room < file.Length)
-            throw new InvalidDataException(
-                $"The backup needs {file.Length >> 20} MiB of disk space, but there is room for only {room >> 20} MiB, because the data that it replaces is kept. "
-                    + "Free some, for example by deleting that data or its copies, or use another node."
-            );
-
-        file.Position = 0;
-        await BlockingStream.RunAsync(file, blocking => Extract(blocking, scratch.DataPath, ct), ct);
-    }
-
-    private static void Extract(Stream archive, string path, CancellationToken ct)
-    {
-        using var root = FolderHandle.Open(Directory.CreateDirectory(path).FullName);
-        new FolderWriter(root).Clear();
-        new FolderTarReader(archive).Extract(root, ct);
-        root.FlushFileSystem();
     }
 
     private async Task WriteByEngineAsync(string helper, string volume, Stream archive, CancellationToken ct)

@@ -272,7 +272,7 @@ public sealed class Ext4BackupTests : IAsyncLifetime
         var ct = TestContext.Current.CancellationToken;
         using (var root = FolderHandle.Open(Disk))
         {
-            while (FileTimes.FindSettledDigest(root, FileTimes.Flush(root, TimeProvider.System), ct) is null)
+            while (FileTimes.ScanSettled(root, FileTimes.Flush(root, TimeProvider.System), ct) is null)
                 await Task.Delay(TimeSpan.FromMilliseconds(200), TimeProvider.System, ct);
         }
 

@@ -145,15 +145,16 @@ internal sealed class VolumeUploader(
     }
 
     /// <returns>Writes the index, which is true only if the volume has stayed idle.</returns>
-    private async Task<Action> UploadIdleAsync(VolumeFolder volume, Source source, CancellationToken ct)
+    private async Task<Action> UploadIdleAsync(
+        VolumeFolder volume,
+        Source source,
+        List<IndexedFile> files,
+        CancellationToken ct
+    )
     {
-        using var root = volume.OpenData();
-        var files = await BlockingStream.RunAsync(Stream.Null, _ => BackupIndex.ListSettled(root, ct), ct);
         // A parent that was made from a copy has other inodes.
-        source = source with
-        {
-            TrustsModifiedTime = BackupIndex.Read(source.Folder, source.Parent).ShowsAllChanges(files),
-        };
+        var saved = BackupIndex.Read(source.Folder, source.Parent);
+        source = source with { TrustsModifiedTime = saved.ShowsAllChanges(files), HasNoUpload = saved.HasAll(files) };
         var snapshot = await UploadAsync(restic, volume.Name, SnapshotTag.Volume, source, ct);
         return () => BackupIndex.Write(source.Folder, snapshot, files);
     }
@@ -178,24 +179,24 @@ internal sealed class VolumeUploader(
     /// <returns>False if one has changed shortly before, or meanwhile. The next snapshots then replace these.</returns>
     private async Task<bool> TrySaveIdleAsync(VolumeFolder[] found, CancellationToken ct)
     {
-        var idle = new List<(VolumeFolder Volume, Source Source, UInt128 Digest)>();
+        var idle = new List<(VolumeFolder Volume, Source Source, SettledFolder Scan)>();
         foreach (var volume in found)
         {
             var source = await FlushAsync(volume, ct);
-            if (await FindDigestAsync(volume, source, ct) is not { } digest)
+            if (await ScanSettledAsync(volume, source, ct) is not { } scan)
                 return false;
-            idle.Add((volume, source with { IsIdle = true }, digest));
+            idle.Add((volume, source with { IsIdle = true }, scan));
         }
 
         List<Action> indexWrites = [];
-        foreach (var (volume, source, _) in idle)
+        foreach (var (volume, source, scan) in idle)
         {
             using var view = LinkFreeView.TryOpen(source.Folder);
             if (view is null)
                 return false;
             try
             {
-                indexWrites.Add(await UploadIdleAsync(volume, source with { View = view.Path }, ct));
+                indexWrites.Add(await UploadIdleAsync(volume, source with { View = view.Path }, scan.Files, ct));
             }
             catch (ResticException ex) when (ex.IsIncomplete)
             {
@@ -203,8 +204,8 @@ internal sealed class VolumeUploader(
             }
         }
 
-        var digests = await Task.WhenAll(idle.Select(part => FindDigestAsync(part.Volume, part.Source, ct)));
-        if (!digests.SequenceEqual(idle.Select(part => (UInt128?)part.Digest)))
+        var scans = await Task.WhenAll(idle.Select(part => ScanSettledAsync(part.Volume, part.Source, ct)));
+        if (!scans.Zip(idle).All(pair => pair.First?.Digest == pair.Second.Scan.Digest))
             return false;
         indexWrites.ForEach(write => write());
         return true;
@@ -312,16 +313,12 @@ internal sealed class VolumeUploader(
             ct
         );
 
-    private static async Task<UInt128?> FindDigestAsync(VolumeFolder volume, Source source, CancellationToken ct)
+    private static async Task<SettledFolder?> ScanSettledAsync(VolumeFolder volume, Source source, CancellationToken ct)
     {
         if (source.FlushedAt == FileTimes.Unreliable)
             return null;
         using var root = volume.OpenData();
-        return await BlockingStream.RunAsync(
-            Stream.Null,
-            _ => FileTimes.FindSettledDigest(root, source.FlushedAt, ct),
-            ct
-        );
+        return await BlockingStream.RunAsync(Stream.Null, _ => FileTimes.ScanSettled(root, source.FlushedAt, ct), ct);
     }
 
     private static async Task TouchAsync(VolumeFolder volume, Source source, CancellationToken ct)
@@ -348,18 +345,21 @@ internal sealed class VolumeUploader(
                 $"--tag={SnapshotTag.Kind}={kind}{(source.IsIdle ? $",{SnapshotTag.Idle}=true" : "")}",
                 source.Parent is { } parent ? $"--parent={parent}" : "--force",
                 $"--ignore-inode={source.TrustsModifiedTime}",
+                $"--no-scan={source.HasNoUpload}",
             ],
             ct
         );
 
     /// <param name="Parent">A snapshot whose unchanged files need not be read. Null reads all.</param>
     /// <param name="TrustsModifiedTime">Size and mtime alone tell which files have changed since the parent.</param>
+    /// <param name="HasNoUpload">There is no progress to show, so restic need not count the files in a pass of its own.</param>
     private sealed record Source(
         string Folder,
         string? View = null,
         string? Parent = null,
         long FlushedAt = FileTimes.Unreliable,
         bool IsIdle = false,
-        bool TrustsModifiedTime = false
+        bool TrustsModifiedTime = false,
+        bool HasNoUpload = false
     );
 }

@@ -55,22 +55,6 @@ internal sealed class BackupIndex
 
     public static void Delete(string folder) => File.Delete(GetPath(folder));
 
-    /// <summary>Lists the files of a folder in which all have settled.</summary>
-    public static List<IndexedFile> ListSettled(FolderHandle root, CancellationToken ct)
-    {
-        List<IndexedFile> files = [];
-        FolderScanner.ScanStatus(
-            root,
-            file =>
-            {
-                if (file.Status.Type == FileEntryType.File)
-                    files.Add(new(file.Entry.Path, FileVersion.FromStatus(file.Status), IsSettled: true));
-            },
-            ct
-        );
-        return files;
-    }
-
     /// <summary>Whether restic can take the file's content from the backup, and can report by name that it has.</summary>
     public bool CanOmit(ScannedFile file) =>
         file.Status.Links == 1
@@ -79,6 +63,9 @@ internal sealed class BackupIndex
 
     /// <summary>Whether size and mtime tell for each of these files whether it has changed.</summary>
     public bool ShowsAllChanges(List<IndexedFile> files) => _files.Count > 0 && !files.Exists(MayHideChange);
+
+    /// <summary>Whether the backup has the content of all these files.</summary>
+    public bool HasAll(List<IndexedFile> files) => files.TrueForAll(file => Has(file.Path, file.Version));
 
     /// <summary>Whether the file may have changed although it has the size and mtime of the one in the backup.</summary>
     public bool MayHideChange(IndexedFile file) =>

@@ -1,3 +1,5 @@
+using Gantry.Host.Files;
+
 namespace Gantry.Worker.Volumes.Files;
 
 /// <summary>Makes the ctime of files a proof that they have not changed. Methods block, and throw <see cref="IOException"/>.</summary>
@@ -32,10 +34,10 @@ internal static class FileTimes
     }
 
     /// <param name="flushedAt">The result of <see cref="Flush"/>.</param>
-    /// <returns>A digest of the names and the status of all entries; null if an entry has changed since then, or may change unnoticed.</returns>
-    public static UInt128? FindSettledDigest(FolderHandle root, long flushedAt, CancellationToken ct)
+    /// <returns>Null if an entry has changed since then, or may change unnoticed.</returns>
+    public static SettledFolder? ScanSettled(FolderHandle root, long flushedAt, CancellationToken ct)
     {
-        var (digest, isSettled) = (new FolderDigest(), true);
+        var (digest, files, isSettled) = (new FolderDigest(), new List<IndexedFile>(), true);
 
         // A change of a link or an extended attribute shows in the ctime.
         FolderScanner.ScanStatus(
@@ -44,10 +46,12 @@ internal static class FileTimes
             {
                 digest.Add(file.Entry);
                 isSettled &= file.Status.ChangedAt.Seconds < flushedAt;
+                if (file.Status.Type == FileEntryType.File)
+                    files.Add(new(file.Entry.Path, FileVersion.FromStatus(file.Status), IsSettled: true));
             },
             ct
         );
-        return isSettled ? digest.Value : null;
+        return isSettled ? new(digest.Value, files) : null;
     }
 
     /// <summary>Changes the mtime of some files by a second. A second call changes it back.</summary>
@@ -81,3 +85,7 @@ internal static class FileTimes
             ct
         );
 }
+
+/// <summary>A folder that nothing writes to.</summary>
+/// <param name="Digest">Of the names and the status of all entries.</param>
+internal sealed record SettledFolder(UInt128 Digest, List<IndexedFile> Files);

@@ -94,7 +94,12 @@ internal sealed class FolderHandle : IDisposable
                 names.Add(Encoding.Latin1.GetString(rest.Slice(nameOffset, rest[nameOffset..].IndexOf((byte)0))));
         }
 
-        return [.. names.Where(name => name is not (Self or "..")).Distinct().Order(StringComparer.Ordinal)];
+        // A name that is removed and created again meanwhile can be listed twice.
+        names.Sort(StringComparer.Ordinal);
+        return
+        [
+            .. names.Where((name, index) => name is not (Self or "..") && (index == 0 || name != names[index - 1])),
+        ];
     }
 
     /// <returns>Null if there is no symbolic link of this name.</returns>

@@ -11,13 +11,15 @@ namespace Gantry.Worker.Volumes.Files;
 /// </summary>
 internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
 {
-    private readonly FolderWriter _writer = new(root);
+    private readonly FolderTrail _trail = new(root);
     private readonly byte[] _block = new byte[FolderSyncSender.BlockBytes];
     private SafeFileHandle? _file;
     private string _path = "";
 
     /// <summary>Collects the blocks that differ from their checksums. If it is null, such a block is an error.</summary>
     public ISet<DamagedBlock>? Damaged { get; init; }
+
+    private FolderWriter Writer => field ??= new(root, _trail);
 
     private SafeFileHandle OpenFile =>
         _file ?? throw new InvalidDataException("The sender sent a block without a file.");
@@ -38,10 +40,15 @@ internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
                 Apply(operation, reader);
         }
 
+        _trail.Close();
         return isVerified;
     }
 
-    public void Dispose() => Close();
+    public void Dispose()
+    {
+        Close();
+        _trail.Dispose();
+    }
 
     private void Apply(FolderSyncOperation operation, BinaryReader reader)
     {
@@ -57,7 +64,7 @@ internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
                 SetMetadata(FileEntry.Read(reader));
                 break;
             case FolderSyncOperation.Remove:
-                _writer.Remove(reader.ReadString());
+                Writer.Remove(reader.ReadString());
                 break;
             default:
                 ApplyToRange(operation, reader.ReadInt64(), _block.AsSpan(0, reader.ReadInt32()), reader);
@@ -70,24 +77,24 @@ internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
     {
         Close();
         if (entry.Type == FileEntryType.File)
-            _file = _writer.CreateFile(_path = entry.Path);
+            _file = Writer.CreateFile(_path = entry.Path);
         else
-            _writer.Create(entry);
+            Writer.Create(entry);
     }
 
     private SafeFileHandle Open(string path)
     {
         if (path != _path)
             Close();
-        return _file ??= _writer.OpenFile(_path = path);
+        return _file ??= Writer.OpenFile(_path = path);
     }
 
     private void SetMetadata(FileEntry entry)
     {
         if (_file is not null && entry.Path == _path)
-            _writer.SetMetadata(entry, _file);
+            Writer.SetMetadata(entry, _file);
         else
-            _writer.SetMetadata(entry);
+            Writer.SetMetadata(entry);
         Close();
     }
 

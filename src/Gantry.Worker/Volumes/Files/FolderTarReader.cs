@@ -20,7 +20,8 @@ internal sealed class FolderTarReader(Stream archive)
     /// </exception>
     public void Extract(FolderHandle root, CancellationToken ct)
     {
-        var (writer, folders) = (new FolderWriter(root), new List<FileEntry>());
+        using var trail = new FolderTrail(root);
+        var (writer, folders) = (new FolderWriter(root, trail), new List<FileEntry>());
         try
         {
             while (ReadEntry() is var (entry, extents))

@@ -72,9 +72,13 @@ internal sealed class FolderTarWriter(Stream archive)
         var map = dataBytes < entry.Bytes ? CreateSparseMap(extents, entry.Bytes) : [];
         var records = CreateRecords(entry, name, map.Length + dataBytes, isSparse: map.Length > 0);
 
-        WriteHeader(entry, "PaxHeader", TarFormat.ExtendedHeader, records.Length);
-        archive.Write(records);
-        WritePadding(records.Length);
+        if (records.Length > 0)
+        {
+            WriteHeader(entry, "PaxHeader", TarFormat.ExtendedHeader, records.Length);
+            archive.Write(records);
+            WritePadding(records.Length);
+        }
+
         WriteHeader(
             entry,
             map.Length > 0 ? $"{name}.sparse" : name,
@@ -92,32 +96,50 @@ internal sealed class FolderTarWriter(Stream archive)
     private static string GetLinkName(FileEntry entry) =>
         entry.Type == FileEntryType.HardLink ? ToArchivePath(entry.LinkTarget) : entry.LinkTarget;
 
+    /// <summary>Formats what the fields of a header cannot hold.</summary>
     private static byte[] CreateRecords(FileEntry entry, string name, long size, bool isSparse)
     {
-        var time = entry.ModifiedAt.Seconds + (entry.ModifiedAt.Nanoseconds / 1e9m);
-        List<(string Key, string Value)> records =
-        [
-            .. isSparse
-                ?
-                [
-                    (TarFormat.SparseMajor, "1"),
-                    (TarFormat.SparseMinor, "0"),
-                    (TarFormat.SparseName, name),
-                    (TarFormat.SparseSize, $"{entry.Bytes}"),
-                ]
-                : ((string, string)[])[("path", name)],
-            ("size", $"{size}"),
-            ("uid", $"{entry.User}"),
-            ("gid", $"{entry.Group}"),
-            ("mtime", time.ToString(CultureInfo.InvariantCulture)),
-            .. entry.Attributes.Select(a =>
-                (TarFormat.AttributePrefix + a.Name.Replace("%", "%25").Replace("=", "%3D"), a.Value)
-            ),
-        ];
-        if (entry.LinkTarget.Length > 0)
-            records.Add(("linkpath", GetLinkName(entry)));
-        return Encoding.Latin1.GetBytes(string.Concat(records.Select(r => FormatRecord($" {r.Key}={r.Value}\n"))));
+        var records = new StringBuilder();
+        if (isSparse)
+        {
+            Add(TarFormat.SparseMajor, "1");
+            Add(TarFormat.SparseMinor, "0");
+            Add(TarFormat.SparseName, name);
+            Add(TarFormat.SparseSize, $"{entry.Bytes}");
+        }
+        else
+            AddText("path", name, TarFormat.Name);
+
+        AddNumber("size", size, TarFormat.Size);
+        AddNumber("uid", entry.User, TarFormat.User);
+        AddNumber("gid", entry.Group, TarFormat.Group);
+        var (seconds, nanoseconds) = entry.ModifiedAt;
+        if (nanoseconds > 0 || !Fits(seconds, TarFormat.ModifiedAt))
+            Add("mtime", (seconds + (nanoseconds / 1e9m)).ToString(CultureInfo.InvariantCulture));
+        foreach (var (attribute, value) in entry.Attributes)
+            Add(TarFormat.AttributePrefix + attribute.Replace("%", "%25").Replace("=", "%3D"), value);
+        AddText("linkpath", GetLinkName(entry), TarFormat.LinkName);
+        return Encoding.Latin1.GetBytes(records.ToString());
+
+        void Add(string key, string value) => records.Append(FormatRecord($" {key}={value}\n"));
+
+        void AddText(string key, string text, Range field)
+        {
+            if (text.Length > GetLength(field))
+                Add(key, text);
+        }
+
+        void AddNumber(string key, long number, Range field)
+        {
+            if (!Fits(number, field))
+                Add(key, $"{number}");
+        }
     }
+
+    private static int GetLength(Range field) => field.End.Value - field.Start.Value;
+
+    // A number is octal, and a zero byte follows it.
+    private static bool Fits(long number, Range field) => number >= 0 && number >> (3 * (GetLength(field) - 1)) == 0;
 
     // A record begins with its length, which includes the digits of that length.
     private static string FormatRecord(string text)
@@ -159,18 +181,13 @@ internal sealed class FolderTarWriter(Stream archive)
         archive.Write(header);
 
         void SetText(Range field, string text) =>
-            Encoding.Latin1.GetBytes(
-                text.AsSpan(0, Math.Min(text.Length, header.AsSpan(field).Length)),
-                header.AsSpan(field)
-            );
+            Encoding.Latin1.GetBytes(text.AsSpan(0, Math.Min(text.Length, GetLength(field))), header.AsSpan(field));
 
         void SetNumber(Range field, long number)
         {
-            var digits = header.AsSpan(field).Length - 1;
-            SetText(
-                field,
-                Convert.ToString(number >= 0 && number >> (3 * digits) == 0 ? number : 0, 8).PadLeft(digits, '0')
-            );
+            number = Fits(number, field) ? number : 0;
+            for (var index = field.End.Value - 2; index >= field.Start.Value; index--, number >>= 3)
+                header[index] = (byte)('0' + (number & 7));
         }
     }
 

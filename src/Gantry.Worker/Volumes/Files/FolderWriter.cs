@@ -8,7 +8,8 @@ namespace Gantry.Worker.Volumes.Files;
 /// Methods throw <see cref="IOException"/> if the file system refuses, and <see cref="InvalidDataException"/> for a
 /// path that is invalid or whose parent is not a folder.
 /// </remarks>
-internal sealed class FolderWriter(FolderHandle root)
+/// <param name="trail">Of the same root, if nothing else changes it meanwhile.</param>
+internal sealed class FolderWriter(FolderHandle root, FolderTrail? trail = null)
 {
     private const int OwnerOnly = 0x1c0;
 
@@ -196,13 +197,8 @@ internal sealed class FolderWriter(FolderHandle root)
             || path.AsSpan().ContainsAnyExceptInRange('\u0001', '\u00ff')
         )
             throw new InvalidDataException($"'{path}' is not a valid path in a volume.");
-        var folder = root.OpenFolder(names is [var first, _, ..] ? first : FolderHandle.Self);
-        foreach (var name in names[..^1].Skip(1))
-        {
-            using var parent = folder;
-            folder = parent?.OpenFolder(name);
-        }
-
-        return (folder, names[^1]);
+        // The trail then ends above the entry, which the caller may therefore remove or replace.
+        using var own = new FolderTrail(root);
+        return ((trail ?? own).Open(names.AsSpan(..^1)), names[^1]);
     }
 }

@@ -94,7 +94,7 @@ public sealed class BackupIndexTests : IDisposable
 
         Assert.Equal(
             "base/db",
-            Assert.Single(BackupIndex.ListSettled(root, TestContext.Current.CancellationToken)).Path
+            Assert.Single(FileTimes.ScanSettled(root, long.MaxValue, TestContext.Current.CancellationToken)!.Files).Path
         );
     }
 
