@@ -121,7 +121,7 @@ test_stateful() {
 
 test_upgrade() {
   prepare_tests system
-  prepare_baseline upgrade
+  prepare_baseline
   test_native --filter-class '*ShopUpgradeTests' "$@"
 }
 

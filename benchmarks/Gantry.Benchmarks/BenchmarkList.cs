@@ -9,6 +9,7 @@ internal static class BenchmarkList
     public static IReadOnlyList<Benchmark> Summary { get; } =
     [
         .. FeatureSpeed.Benchmarks,
+        RestartUnderLoad.Benchmark,
         DeploySpeed.Benchmark,
         RollingUpdateSpeed.Benchmark,
         FailoverSpeed.Benchmark,
@@ -16,6 +17,7 @@ internal static class BenchmarkList
         IngressSpeed.Benchmark,
         DnsSpeed.Benchmark,
         RegistrySpeed.Benchmark,
+        BuildSpeed.Benchmark,
         CostAtRest.Benchmark,
     ];
 
@@ -31,12 +33,10 @@ internal static class BenchmarkList
         RecoverySpeed.Load,
         RecoverySpeed.Recovery,
         OutageTable.Benchmark,
-        BuildSpeed.Benchmark,
         PortForwardSpeed.Benchmark,
         ProvisioningSpeed.Benchmark,
         ImageTransferSpeed.Benchmark,
         ImageEditSpeed.Benchmark,
-        FirstVisitSpeed.Benchmark,
         TrafficSpeed.Vip,
         TrafficSpeed.Mesh,
     ];

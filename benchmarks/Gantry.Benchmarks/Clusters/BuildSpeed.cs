@@ -9,8 +9,6 @@ namespace Gantry.Benchmarks.Clusters;
 internal sealed class BuildSpeed(BenchmarkRun run, GitServer git, ServerProcess server, HttpClient http)
 {
     private const int Rounds = 7;
-    private const int LoadRounds = 3;
-    private const int Requests = 400;
 
     /// <summary>That of the sandbox, which containers reach.</summary>
     private const string MirrorAddress = "192.0.2.2";
@@ -27,10 +25,9 @@ internal sealed class BuildSpeed(BenchmarkRun run, GitServer git, ServerProcess 
 
         """;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    public static Benchmark Benchmark { get; } =
-        new("git-build", "from a push until its build answers, and the latency beside a build", MeasureAsync);
+    public static Benchmark Benchmark { get; } = new("git-build", "from a push until its build answers", MeasureAsync);
 
     private static async Task<IReadOnlyList<Figure>> MeasureAsync(BenchmarkRun run, CancellationToken ct)
     {
@@ -45,7 +42,7 @@ internal sealed class BuildSpeed(BenchmarkRun run, GitServer git, ServerProcess 
 
         var speed = new BuildSpeed(run, git, server, http);
         await speed.PrepareAsync(ct);
-        return [await speed.TimePushesAsync(ct), await speed.MeasureLatencyAsync(ct)];
+        return [await speed.TimePushesAsync(ct)];
     }
 
     // A request takes about 5 ms of CPU, like the rendering of a page.
@@ -99,54 +96,11 @@ internal sealed class BuildSpeed(BenchmarkRun run, GitServer git, ServerProcess 
             $"from the webhook until the new version answers ({pushed:0.00} s), over docker build and gantry deploy ({plain:0.00} s)",
             pushed / plain,
             "×",
-            Target.AtMost(1.5)
-        );
-    }
-
-    private async Task<Figure> MeasureLatencyAsync(CancellationToken ct)
-    {
-        List<(double Limited, double Plain)> latencies = [];
-        for (var round = 1; round <= LoadRounds; round++)
+            Target.AtMost(1.3)
+        )
         {
-            var busy =
-                $"RUN for i in $(seq {2 * Environment.ProcessorCount}); do timeout 30 sh -c 'while :; do :; done # busy{round}' & done; wait";
-            await git.CommitAsync("busy", [("app/Dockerfile", Dockerfile + busy)]);
-            latencies.Add(
-                (
-                    await MeasureBesideAsync("gantry source sync pushed", ct),
-                    await MeasureBesideAsync($"{DockerBuild} -q {git.GetPath("app")}", ct)
-                )
-            );
-        }
-
-        var (limited, plain) = (
-            Samples.Median(latencies.Select(pair => pair.Limited)),
-            Samples.Median(latencies.Select(pair => pair.Plain))
-        );
-        return new Figure(
-            $"99th percentile of a service beside a build that uses all cores ({limited:0.0} ms), over that beside docker build ({plain:0.0} ms)",
-            limited / plain,
-            "×",
-            Target.AtMost(0.5)
-        );
-    }
-
-    /// <returns>The 99th percentile, in milliseconds.</returns>
-    private async Task<double> MeasureBesideAsync(string build, CancellationToken ct)
-    {
-        var building = RunAsync(build, ct);
-        await RunAsync("until pgrep -f '^sh -c while :' >/dev/null; do sleep 0.2; done", ct);
-        List<double> milliseconds = [];
-        while (milliseconds.Count < Requests && !building.IsCompleted)
-        {
-            var began = run.Time.GetTimestamp();
-            await GetVersionAsync("plain", ct);
-            milliseconds.Add(run.Time.GetElapsedTime(began).TotalMilliseconds);
-            await Task.Delay(Pause, run.Time, ct);
-        }
-
-        await building;
-        return milliseconds.Order().ElementAt(milliseconds.Count * 99 / 100);
+            Comparison = new("From a push until its build answers", "docker build and gantry up"),
+        };
     }
 
     /// <returns>Seconds.</returns>
@@ -155,7 +109,7 @@ internal sealed class BuildSpeed(BenchmarkRun run, GitServer git, ServerProcess 
         var began = run.Time.GetTimestamp();
         var starting = start();
         while (!starting.IsFaulted && await GetVersionAsync(stack, ct) != $"{version}")
-            await Task.Delay(5 * Pause, run.Time, ct);
+            await Task.Delay(PollInterval, run.Time, ct);
         var seconds = run.Time.GetElapsedTime(began).TotalSeconds;
 
         await starting;

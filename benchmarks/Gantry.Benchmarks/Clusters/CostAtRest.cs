@@ -1,4 +1,3 @@
-using System.Globalization;
 using Gantry.Benchmarks.Servers;
 using Gantry.SystemTests.Labs;
 using Gantry.SystemTests.LongRuns;
@@ -35,8 +34,6 @@ internal static class CostAtRest
         await using var cluster = await LabCluster.StartAsync(workers: 0, ct, spares: 1);
         var (ours, theirs) = (cluster.Lab.Machines[0], cluster.Lab.Machines[1]);
         await cluster.Server.DeployAndWaitAsync("route", RoutedService, ct);
-        await Task.Delay(Settle, run.Time, ct);
-        var withOneRoute = SumPrivateMegabytes(ours);
 
         await theirs.Engine.RunDockerAsync(ct, "tag", Sleeper.Image, Image);
         using var swarm = await Swarm.FormAsync([theirs], run.Time, ct);
@@ -72,30 +69,8 @@ internal static class CostAtRest
             {
                 Comparison = new("Memory with 100 idle containers", "Swarm"),
             },
-            new Figure("private memory of all Gantry processes, with one route", withOneRoute, "MB", Target.AtMost(61)),
-            new Figure("the same with 100 containers", SumPrivateMegabytes(ours), "MB"),
         ];
     }
-
-    // source: proc_pid_smaps(5). The kernel cannot share these pages, or read them from a file again.
-    private static double SumPrivateMegabytes(LabMachine machine)
-    {
-        var processes = ProcessUsage.Read(machine).FindAll(usage => usage.Name == "gantry");
-        if (processes.Count != 4)
-            throw new InvalidOperationException(
-                $"Found {processes.Count} processes instead of the server, its DNS fallback and two of the ingress."
-            );
-        return processes.Sum(usage => ReadPrivateBytes(usage.Pid)) / (double)(1 << 20);
-    }
-
-    private static long ReadPrivateBytes(int pid) =>
-        1024
-        * long.Parse(
-            File.ReadLines($"/proc/{pid}/smaps_rollup")
-                .First(line => line.StartsWith("Anonymous:", StringComparison.Ordinal))
-                .Split(' ')[^2],
-            CultureInfo.InvariantCulture
-        );
 
     private static double SumMemory(List<ProcessUsage> usages)
     {

@@ -72,7 +72,6 @@ internal static class ImageEditSpeed
         return
         [
             new("bytes for one edited line, over the peer's", slow.Bytes, "×", Target.AtMost(0.05)),
-            new("bytes for one edited line", slow.SentBytes / 1000.0, "kB"),
             new("bytes for one upgraded library, over the peer's", upgrade.Bytes, "×", Target.AtMost(0.2)),
             new(
                 "bytes for one upgraded library, over those of rsync -z",

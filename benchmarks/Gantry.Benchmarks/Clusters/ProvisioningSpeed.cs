@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
-using Gantry.Model.Api;
 using Gantry.SystemTests.Labs;
 
 namespace Gantry.Benchmarks.Clusters;
@@ -38,17 +36,12 @@ internal static class ProvisioningSpeed
         """;
 
     public static Benchmark Benchmark { get; } =
-        new("provisioning", "swarm create, the start of an operation, and the outage of an import", RunAsync);
+        new("provisioning", "swarm create, and the outage of an import", RunAsync);
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
         await using var lab = await ProvisioningLab.StartAsync(workers: 2);
-        return
-        [
-            await MeasureSwarmAsync(lab, run.Time),
-            await MeasureStartAsync(lab),
-            await MeasureImportAsync(lab, ct),
-        ];
+        return [await MeasureSwarmAsync(lab, run.Time), await MeasureImportAsync(lab, ct)];
     }
 
     private static async Task<Figure> MeasureSwarmAsync(ProvisioningLab lab, TimeProvider time)
@@ -77,27 +70,6 @@ internal static class ProvisioningSpeed
             await lab.RunAsync(script);
             return time.GetElapsedTime(since).TotalSeconds;
         }
-    }
-
-    // The node refuses this folder at once. So the time until the end includes the way there and back.
-    private static async Task<Figure> MeasureStartAsync(ProvisioningLab lab)
-    {
-        await lab.RunAsync(
-            "for _ in $(seq 9); do gantry volume create outside --shared --node m2 --folder / || gantry volume rm outside --yes; done"
-        );
-        var operations = JsonSerializer.Deserialize(
-            await lab.RunAsync("gantry operation ls --filter state=Failed -o json"),
-            ApiJsonContext.Default.ListResponseNodeOperationItem
-        )!;
-        var median = Samples.Median([
-            .. operations.Items.Select(item => (item.EndedAt!.Value - item.QueuedAt).TotalMilliseconds),
-        ]);
-        return new Figure(
-            "from queueing an operation until its node's answer is stored",
-            median,
-            "ms",
-            Target.AtMost(100)
-        );
     }
 
     private static async Task<Figure> MeasureImportAsync(ProvisioningLab lab, CancellationToken ct)

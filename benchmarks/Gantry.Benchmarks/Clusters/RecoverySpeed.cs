@@ -1,4 +1,3 @@
-using System.Globalization;
 using Gantry.SystemTests.Labs;
 using Gantry.SystemTests.Testing;
 using Gantry.Testing.Docker;
@@ -31,8 +30,7 @@ internal static class RecoverySpeed
     private const string Requests = """
         pgbench -h db -nc 2 -R 200 -T 600 >/dev/null & load=$!
         until [ -e /tmp/stop ]; do
-          start=$(date +%s%3N)
-          timeout 5 psql -h db -qc "insert into pgbench_history (delta) values (1)" && echo $(($(date +%s%3N) - start)) || echo lost
+          timeout 5 psql -h db -qc "insert into pgbench_history (delta) values (1)" || echo lost
         done
         kill $load || echo lost
         """;
@@ -65,21 +63,14 @@ internal static class RecoverySpeed
             await RunAsync("backup", "run", "bench", "--no-pin");
         await RunAsync("exec", "bench_client", "touch", "/tmp/stop");
 
-        var results = (await requests)
-            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .ToLookup(line => line == "lost");
+        var lost = (await requests).Split('\n').Count(line => line == "lost");
         return
         [
             new(
                 "requests lost during three backups of PostgreSQL with 0.5 GB, under 200 transactions a second",
-                results[true].Count(),
+                lost,
                 "",
                 Target.AtMost(0)
-            ),
-            new(
-                "the slowest request meanwhile",
-                results[false].Max(line => double.Parse(line, CultureInfo.InvariantCulture)),
-                "ms"
             ),
         ];
 

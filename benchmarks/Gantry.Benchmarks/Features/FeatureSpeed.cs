@@ -1,7 +1,6 @@
 using Gantry.Benchmarks.Servers;
 using Gantry.SystemTests.Labs;
 using Gantry.SystemTests.LongRuns;
-using Gantry.SystemTests.Testing;
 
 namespace Gantry.Benchmarks.Features;
 
@@ -14,12 +13,6 @@ internal sealed class FeatureSpeed(LabCluster cluster, TimeProvider time)
     private const int Rounds = 3;
     private const int Growth = 10;
     private const double MaxGrowth = 12;
-
-    private const string Connect = """
-        gantry token create bench --role admin >token
-        grpcurl -cacert "$CA" -H "authorization: Bearer $(<token)" -protoset-out api.protoset "$API" describe >/dev/null
-        gantry node cordon "$WORKER"; touch target
-        """;
 
     public static IEnumerable<Benchmark> Benchmarks =>
         Workloads.All.Select(workload => new Benchmark(
@@ -59,7 +52,7 @@ internal sealed class FeatureSpeed(LabCluster cluster, TimeProvider time)
         async Task<List<Cost>> MeasureOnNewClusterAsync(int size)
         {
             await using var cluster = await LabCluster.StartAsync(workers: 1, ct);
-            await cluster.AllowLateHeartbeatsAsync(ct);
+
             return await new FeatureSpeed(cluster, time).MeasureAsync(workload, size, ct);
         }
     }
@@ -83,18 +76,8 @@ internal sealed class FeatureSpeed(LabCluster cluster, TimeProvider time)
 
     private async Task<List<Cost>> MeasureAsync(Workload workload, int size, CancellationToken ct)
     {
-        var shell = new GantryCommand(cluster.ClientFolder)
-        {
-            Network = cluster.ServerMachine.Network,
-            ["N"] = $"{size}",
-            ["GANTRY_HOST"] = $"unix://{cluster.Server.SocketPath}",
-            ["DOCKER_HOST"] = $"unix://{cluster.ServerMachine.Engine.SocketPath}",
-            ["API"] = $"{cluster.ServerMachine.Address}:4000",
-            ["CA"] = $"{cluster.Server.DataDirectory}/keys/ca.pem",
-            ["SERVER"] = cluster.ServerMachine.Name,
-            ["WORKER"] = cluster.Workers[0].Machine.Name,
-        };
-        await TimeAsync($"{Connect}\n{workload.SetUp}");
+        var shell = new WorkloadShell(cluster, size, time);
+        await shell.SetUpAsync(workload.SetUp, ct);
         List<Cost> costs = [];
         foreach (var job in workload.Jobs)
         {
@@ -103,8 +86,8 @@ internal sealed class FeatureSpeed(LabCluster cluster, TimeProvider time)
             while (rounds.Count < Rounds)
             {
                 // Earlier writes must not count for the next flush.
-                await TimeAsync($"{job.Prepare}\nsync");
-                rounds.Add((await TimeAsync(job.Script), await TimeAsync(job.Floor)));
+                await shell.TimeAsync($"{job.Prepare}\nsync", ct);
+                rounds.Add((await shell.TimeAsync(job.Script, ct), await shell.TimeAsync(job.Floor, ct)));
             }
 
             costs.Add(
@@ -116,18 +99,10 @@ internal sealed class FeatureSpeed(LabCluster cluster, TimeProvider time)
                     SumPeaks()
                 )
             );
+            Console.WriteLine($"   {Compare(workload, costs[^1]).Name}");
         }
 
         return costs;
-
-        async Task<double> TimeAsync(string script)
-        {
-            var start = time.GetTimestamp();
-            var outcome = await shell.RunScriptAsync($"{Workloads.Functions}\n{script}", ct);
-            return outcome.ExitCode == 0
-                ? time.GetElapsedTime(start).TotalSeconds
-                : throw new InvalidOperationException($"{script}\n{outcome}");
-        }
     }
 
     private IEnumerable<int> ListProcesses() =>

@@ -1,28 +1,8 @@
 namespace Gantry.Benchmarks.Features;
 
-/// <summary>The inputs of <see cref="FeatureSpeed"/>. Files and log lines are those of the programs on this machine.</summary>
+/// <summary>The inputs of <see cref="FeatureSpeed"/>. The log lines are those of dpkg on this machine.</summary>
 internal static class Workloads
 {
-    /// <summary>What each script can call. Services run on the server, where the peers run too.</summary>
-    public const string Functions = """
-        compose() { docker-compose-5.5.1 -p reference "$@"; }
-        rest() { curl -fsS --unix-socket "${GANTRY_HOST#unix://}" "http://gantry/v1/$1"; }
-        engine() { curl -fsS --unix-socket "${DOCKER_HOST#unix://}" "http://docker/$1"; }
-        grpc() { grpcurl -protoset api.protoset -cacert "$CA" -H "authorization: Bearer $(<token)" -d "$2" "$API" "gantry.v1.ControlService/$1"; }
-        up() { gantry up --yes; docker ps -qf name=app-web >id; }
-        service() { echo "  $1: {image: 'busybox:1.36', command: ${3:-sleep 1d}, stop_signal: SIGKILL, $2}"; }
-        project() { echo 'name: app'; echo 'services:'; cat; }
-        copy_files() {
-          local round=0 have=0
-          find /usr/share /usr/lib /usr/include -type f -size -16 -name '*.*' | sort >all
-          while [ $have -lt "$N" ]; do
-            mkdir -p files/$((++round))
-            head -n $((N - have)) all | tar -cT - 2>/dev/null | tar -xC files/$round
-            have=$(find files -type f | wc -l)
-          done
-        }
-        """;
-
     private const string Hash = "tar -c files | openssl sha256";
     private const string Restic = "RESTIC_PASSWORD=bench restic -q --cache-dir restic-cache -r restic";
 
@@ -43,10 +23,35 @@ internal static class Workloads
             new Job("`status`", "gantry status", "Compose's `ps`", "compose ps"),
             new Job("tasks through REST", "rest tasks", "the engine's list", "engine containers/json"),
             new Job("tasks through gRPC", "grpc ListTasks {}", "`docker ps`", "docker ps"),
+            new Job("`top`", "gantry top", "Compose", "compose top"),
             new Job("`exec true`", "gantry exec -T s1 true", "Compose", "compose exec -T s1 true"),
             new Job("`run --rm true`", "gantry run --rm -T s1 true", "Compose", "compose run --rm -T s1 true"),
             new Job("`stop` and `start`", "gantry stop; gantry start", "Compose", "compose stop; compose start"),
             new Job("`down` and `up`", "gantry down --yes; gantry up --yes", "Compose", "compose down; compose up -d")
+        ),
+        new(
+            "stacks",
+            10,
+            "stacks with routes",
+            """
+            for n in $(seq "$N"); do
+              service web "network_mode: none, deploy: {replicas: 0}" | project >compose.yaml
+              service api "deploy: {replicas: 0}, x-gantry: {ingress: {host: s$n.test, port: 80}}" >>compose.yaml
+              gantry deploy s$n --yes
+            done
+            seq -f 'V%.0f=value' "$N" >variables
+            """,
+            AskOnce("`stack ls`", "gantry stack ls"),
+            AskOnce("`service ls`", "gantry service ls"),
+            AskOnce("`conditions`", "gantry conditions"),
+            AskOnce("`history`", "gantry history -p s1"),
+            AskOnce("`events`", "gantry events"),
+            AskOnce("`audit export`", "gantry audit export"),
+            AskOnce("`ingress export caddyfile`", "gantry ingress export caddyfile"),
+            AskOnce("`secret set`", "date +%N | gantry secret set key"),
+            AskOnce("`env import`", "gantry env import variables -p s1 --yes"),
+            AskOnce("stacks through REST", "rest stacks"),
+            AskOnce("stacks through gRPC", "grpc ListStacks {}")
         ),
         new(
             "settings",
@@ -77,9 +82,7 @@ internal static class Workloads
             5_000,
             "files in a volume",
             $$"""
-            copy_files
-            { service web "volumes: [data:/data], x-gantry: {backup: {schedule: 'off'} }" | project; echo 'volumes: {data: }'; } >compose.yaml
-            up; tar -cC files . | gantry exec -T web tar -xC /data
+            copy_files; deploy_volume; touch target
             gantry backup run app_web; {{Restic}} init; {{Restic}} backup files
             """,
             new Job("`backup run` without a change", "gantry backup run app_web", "restic", $"{Restic} backup files")
@@ -203,4 +206,7 @@ internal static class Workloads
         gantry up --yes >/dev/null 2>&1 &
         until docker ps -qf name=app-web | head -n 1 | xargs -I ID docker exec ID cat /files/changed 2>/dev/null | cmp -s files/changed; do sleep 0.05; done
         """;
+
+    // Docker has no such command. Its floor is a client that starts, and asks its server one question.
+    private static Job AskOnce(string name, string script) => new(name, script, "`docker info`", "docker info");
 }

@@ -28,12 +28,7 @@ internal static class DeploySpeed
             {
                 Comparison = new("Starting 20 replicas", "the engine alone"),
             },
-            new Figure(
-                "one container, more than create and start",
-                Samples.Median(one.Select(p => (p.Ours - p.Floor).TotalMilliseconds)),
-                "ms",
-                Target.AtMost(30)
-            ),
+            new Figure("one replica", Ratio(one), "×", Target.AtMost(2)),
         ];
 
         async Task<IReadOnlyList<(TimeSpan Ours, TimeSpan Floor)>> PairsAsync(int rounds, int replicas)

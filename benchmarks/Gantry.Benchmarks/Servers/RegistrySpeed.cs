@@ -63,11 +63,11 @@ internal static class RegistrySpeed
 
         return
         [
-            new Figure("push of 500 MB, over docker-registry", Samples.Median(pushes), "×")
+            new Figure("push of 500 MB, over docker-registry", Samples.Median(pushes), "×", Target.AtMost(2))
             {
                 Comparison = new("Pushing an image of 500 MB", "docker-registry"),
             },
-            new Figure("pull of 500 MB, over docker-registry", Samples.Median(pulls), "×"),
+            new Figure("pull of 500 MB, over docker-registry", Samples.Median(pulls), "×", Target.AtMost(2)),
             new Figure(
                 $"most VmRSS of the server during that, over idle ({idle:0} MB)",
                 peak / idle,

@@ -27,7 +27,7 @@ internal static class GantryBinary
         var path = $"{Environment.GetEnvironmentVariable("BASELINE_FOLDER")}/{commit}/gantry";
         return File.Exists(path)
             ? path
-            : throw new InvalidOperationException($"{commit} is not built. Add this run to build/baseline.sh.");
+            : throw new InvalidOperationException($"{commit} is not built. Run ./dev test-long upgrade.");
     }
 
     /// <summary>Makes the nodes and the commands that the work starts run another binary.</summary>
