@@ -1,7 +1,6 @@
 using System.Net.ServerSentEvents;
 using System.Net.WebSockets;
 using System.Runtime.CompilerServices;
-using System.Text;
 using System.Text.Json;
 using Gantry.Cli.Output;
 using Gantry.Client;

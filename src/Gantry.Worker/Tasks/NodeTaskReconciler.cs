@@ -74,6 +74,9 @@ internal sealed partial class NodeTaskReconciler(
         var (ticking, published) = (RunResyncTimerAsync(stoppingToken), FollowPublishedAsync(stoppingToken));
         await foreach (var input in _inputs.Reader.ReadAllAsync(stoppingToken))
         {
+            if (input is not NodeTaskReconcilerMessage.Resync)
+                RecordActivity();
+
             var isCompared = false;
             while (!isCompared && !stoppingToken.IsCancellationRequested)
             {
@@ -129,9 +132,6 @@ internal sealed partial class NodeTaskReconciler(
 
     private async Task HandleAsync(NodeTaskReconcilerMessage input, CancellationToken ct)
     {
-        if (input is not NodeTaskReconcilerMessage.Resync)
-            RecordActivity();
-
         switch (input)
         {
             case NodeTaskReconcilerMessage.AssignmentsReceived(var assignments):

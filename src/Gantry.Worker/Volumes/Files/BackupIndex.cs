@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Unicode;
-using Gantry.Host.Files;
 
 namespace Gantry.Worker.Volumes.Files;
 
