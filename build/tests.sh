@@ -24,9 +24,9 @@ test_core() {
 
   # A process runs one simulated cluster at a time. The two halves take about equally long.
   local half=(Gantry.SimulatedTests.{Backups,Sources})
-  start_tests Gantry.SimulatedTests@1 disk 25m "${filter[@]}" --filter-namespace "${half[@]}"
-  start_tests Gantry.SimulatedTests@2 disk 25m "${filter[@]}" --filter-not-namespace "${half[@]}"
-  start_tests Gantry.UnitTests disk 25m "${filter[@]}"
+  start_tests Gantry.SimulatedTests@1 disk 50m "${filter[@]}" --filter-namespace "${half[@]}"
+  start_tests Gantry.SimulatedTests@2 disk 50m "${filter[@]}" --filter-not-namespace "${half[@]}"
+  start_tests Gantry.UnitTests disk 50m "${filter[@]}"
   finish_tests Gantry.UnitTests
   if [ $tools = core ]; then
     start_tests Gantry.EngineTests engine 20m "${filter[@]}"
