@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Gantry.Backup;
 using Gantry.Cli.Commands;
-using Gantry.Cli.Commands.Tasks;
+using Gantry.Cli.Commands.Apps.Tasks;
 using Gantry.Cli.Output;
 using Gantry.Compose.Projects;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Gantry.Manager.State.Etcd;
+using Gantry.Store.Etcd;
 
 namespace Gantry.Testing;
 

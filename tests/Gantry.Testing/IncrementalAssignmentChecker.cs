@@ -1,5 +1,5 @@
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Wire;
 

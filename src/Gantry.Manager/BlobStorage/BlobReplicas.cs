@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Model.Threading;
+using Gantry.Orchestration.Queries;
 
 namespace Gantry.Manager.BlobStorage;
 

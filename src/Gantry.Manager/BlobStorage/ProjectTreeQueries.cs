@@ -1,4 +1,4 @@
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 

@@ -1,4 +1,4 @@
-using Gantry.Manager.State;
+using Gantry.Store;
 
 namespace Gantry.Manager.BlobStorage;
 

@@ -1,5 +1,6 @@
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Images;
+using Gantry.Orchestration.Queries;
 using Gantry.Wire.Images;
 
 namespace Gantry.Manager.BlobStorage;

@@ -1,10 +1,11 @@
 using System.Collections.ObjectModel;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Queries;
 
 namespace Gantry.Manager.Changes;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;

@@ -1,5 +1,5 @@
-using Gantry.Manager.Orchestration.Planning;
-using Gantry.Manager.State;
+using Gantry.Orchestration.Planning;
+using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;

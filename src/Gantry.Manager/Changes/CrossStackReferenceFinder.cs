@@ -1,4 +1,4 @@
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Images;
 using Gantry.Model.Ingress;
 using Gantry.Model.Networks;

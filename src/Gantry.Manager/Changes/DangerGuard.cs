@@ -1,5 +1,5 @@
-using Gantry.Manager.Orchestration.Dangers;
-using Gantry.Manager.State;
+using Gantry.Orchestration.Dangers;
+using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Volumes;

@@ -1,5 +1,5 @@
-using Gantry.Manager.Orchestration.Planning;
-using Gantry.Manager.State;
+using Gantry.Orchestration.Planning;
+using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 

@@ -1,4 +1,4 @@
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Secrets;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;

@@ -1,4 +1,4 @@
-using Gantry.Manager.Orchestration.Dangers;
+using Gantry.Orchestration.Dangers;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;

@@ -1,4 +1,4 @@
-using Gantry.Manager.Orchestration.Planning;
+using Gantry.Orchestration.Planning;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Changes;

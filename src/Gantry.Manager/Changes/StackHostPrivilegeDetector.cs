@@ -1,5 +1,5 @@
 using System.Globalization;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Images;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;

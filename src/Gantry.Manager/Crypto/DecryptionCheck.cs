@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Gantry.Manager.State;
+using Gantry.Store;
 
 namespace Gantry.Manager.Crypto;
 

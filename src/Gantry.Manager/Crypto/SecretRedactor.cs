@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 

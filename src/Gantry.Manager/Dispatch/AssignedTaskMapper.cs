@@ -1,10 +1,11 @@
-using Gantry.Manager.Orchestration.Volumes;
-using Gantry.Manager.State;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Queries;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;

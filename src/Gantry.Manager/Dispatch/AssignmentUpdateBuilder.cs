@@ -1,5 +1,6 @@
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Ids;
+using Gantry.Orchestration.Queries;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;

@@ -1,7 +1,7 @@
 using Gantry.Host.Processes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Leadership;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Settings;
 using Microsoft.Extensions.Logging;

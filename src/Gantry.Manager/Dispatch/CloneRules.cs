@@ -1,5 +1,5 @@
-using Gantry.Manager.Orchestration.Volumes;
-using Gantry.Manager.State;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;

@@ -1,7 +1,8 @@
-using Gantry.Manager.Orchestration.Endpoints;
-using Gantry.Manager.State;
+using Gantry.Orchestration.Endpoints;
+using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
+using Gantry.Orchestration.Queries;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;

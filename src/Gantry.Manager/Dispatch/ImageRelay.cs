@@ -1,7 +1,7 @@
 using Gantry.Host.Streams;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.NodeCalls;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Images;
 using Gantry.Model.NodeOperations;

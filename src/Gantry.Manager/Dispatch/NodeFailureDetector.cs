@@ -1,5 +1,5 @@
 using Gantry.Manager.Leadership;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Nodes;
 using Microsoft.Extensions.Logging;
 

@@ -1,9 +1,10 @@
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
+using Gantry.Orchestration.Queries;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;

@@ -1,7 +1,8 @@
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Orchestration.Queries;
 
 namespace Gantry.Manager.Dispatch;
 

@@ -1,5 +1,5 @@
-using Gantry.Manager.Orchestration.Volumes;
-using Gantry.Manager.State;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;

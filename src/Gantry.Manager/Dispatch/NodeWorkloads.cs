@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
-using Gantry.Manager.Orchestration.Endpoints;
-using Gantry.Manager.State;
+using Gantry.Orchestration.Endpoints;
+using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Queries;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;

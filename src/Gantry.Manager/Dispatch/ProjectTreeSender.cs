@@ -1,6 +1,6 @@
 using System.Text;
 using Gantry.Manager.BlobStorage;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Wire;
 

@@ -1,5 +1,6 @@
 using Gantry.Manager.Leadership;
-using Gantry.Manager.State;
+using Gantry.Orchestration.Usage;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Dispatch;

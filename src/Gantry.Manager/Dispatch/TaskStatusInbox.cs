@@ -1,11 +1,12 @@
 using System.Net;
 using System.Threading.Channels;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Orchestration.Volumes;
-using Gantry.Manager.State;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Queries;
 using Gantry.Wire;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -1,5 +1,5 @@
 using Gantry.Manager.Crypto;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Tasks;
 using Gantry.Wire;
 

@@ -4,12 +4,14 @@ using System.Text;
 using Gantry.Host.Streams;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.NodeCalls;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
 using Gantry.Model.Threading;
+using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Usage;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;

@@ -1,11 +1,11 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Masking;
-using Gantry.Manager.Features.Nodes;
-using Gantry.Manager.Features.RegistryApi;
-using Gantry.Manager.Features.SingleSignOn;
-using Gantry.Manager.Features.Users;
-using Gantry.Manager.State;
+using Gantry.Manager.Features.Access.Masking;
+using Gantry.Manager.Features.Cluster.Nodes;
+using Gantry.Manager.Features.Delivery.RegistryApi;
+using Gantry.Manager.Features.Access.SingleSignOn;
+using Gantry.Manager.Features.Access.Users;
+using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Manager.Transport.OpenApi;
 using Gantry.Wire;

@@ -2,10 +2,10 @@ using Gantry.Backup.Storage;
 using Gantry.Host.Restic;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Ingress;
-using Gantry.Manager.Features.Sources;
-using Gantry.Manager.Features.Stacks;
-using Gantry.Manager.State;
+using Gantry.Manager.Features.Apps.Ingress;
+using Gantry.Manager.Features.Delivery.Sources;
+using Gantry.Manager.Features.Apps.Stacks;
+using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
 

@@ -1,4 +1,4 @@
-using Gantry.Manager.State;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Leadership;

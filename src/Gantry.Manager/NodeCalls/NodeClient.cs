@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;

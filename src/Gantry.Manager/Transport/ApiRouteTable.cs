@@ -5,7 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Manager.Transport.OpenApi;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;

@@ -4,7 +4,7 @@ using System.Text.Json;
 using System.Threading.Channels;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Jobs;
 

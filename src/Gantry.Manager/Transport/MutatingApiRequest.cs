@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Gantry.Client;
 using Gantry.Manager.Changes;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.ProjectFiles;

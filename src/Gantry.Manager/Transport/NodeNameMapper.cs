@@ -1,4 +1,4 @@
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Ids;
 
 namespace Gantry.Manager.Transport;

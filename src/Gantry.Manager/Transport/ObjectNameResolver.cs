@@ -1,6 +1,6 @@
 using System.Globalization;
 using Gantry.Manager.Changes;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;

@@ -5,7 +5,7 @@ using Gantry.Host.Files;
 using Gantry.Host.Restic;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
 using Gantry.Wire;

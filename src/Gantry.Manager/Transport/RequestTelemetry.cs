@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Transport;

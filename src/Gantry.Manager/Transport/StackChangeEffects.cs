@@ -1,7 +1,8 @@
 using Gantry.Manager.Changes;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
+using Gantry.Orchestration.Queries;
 
 namespace Gantry.Manager.Transport;
 

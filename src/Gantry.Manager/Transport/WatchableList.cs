@@ -1,5 +1,5 @@
 using Gantry.Manager.Changes;
-using Gantry.Manager.State;
+using Gantry.Store;
 
 namespace Gantry.Manager.Transport;
 

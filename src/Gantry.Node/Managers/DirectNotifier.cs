@@ -1,6 +1,6 @@
 using System.Text;
 using Gantry.Host.Files;
-using Gantry.Manager.Features.Notifications;
+using Gantry.Manager.Features.Observe.Notifications;
 using Gantry.Model.Notifications;
 using Microsoft.Extensions.Hosting;
 

@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
 using Gantry.Client.Routes;
-using Gantry.Manager.Features.Telemetry;
-using Gantry.Manager.Features.Users;
-using Gantry.Manager.State;
+using Gantry.Manager.Features.Observe.Telemetry;
+using Gantry.Manager.Features.Access.Users;
+using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Managers;

@@ -1,4 +1,4 @@
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Nodes.Platform;
 using Gantry.Nodes.Replication;
 using Gantry.Nodes.Settings;

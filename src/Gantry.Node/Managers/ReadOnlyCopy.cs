@@ -1,9 +1,10 @@
-using Gantry.Manager.Features.Managers;
-using Gantry.Manager.State;
-using Gantry.Manager.State.Etcd;
+using Gantry.Manager.Features.Cluster.Managers;
+using Gantry.Store;
+using Gantry.Store.Etcd;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Nodes.Replication;
+using Gantry.Orchestration.Queries;
 
 namespace Gantry.Nodes.Managers;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using Gantry.Http;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Stacks;
+using Gantry.Manager.Features.Apps.Stacks;
 using Gantry.Manager.Hosting;
 using Gantry.Manager.Transport.Grpc;
 using Gantry.Manager.Transport.OpenApi;

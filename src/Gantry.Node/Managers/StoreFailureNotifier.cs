@@ -1,4 +1,4 @@
-using Gantry.Manager.Orchestration.Planning.Conditions;
+using Gantry.Orchestration.Planning.Conditions;
 using Gantry.Model.Conditions;
 using Gantry.Model.Notifications;
 using Gantry.Nodes.Workers;

@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Gantry.Host.Files;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.State.Etcd;
+using Gantry.Store.Etcd;
 using Gantry.Model.Managers;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;

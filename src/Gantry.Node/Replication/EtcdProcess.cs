@@ -7,7 +7,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Gantry.Host.Streams;
-using Gantry.Manager.State.Etcd;
+using Gantry.Store.Etcd;
 using Gantry.Model.Threading;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;

@@ -1,7 +1,7 @@
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Events;
-using Gantry.Manager.State;
-using Gantry.Manager.State.Etcd;
+using Gantry.Manager.Features.Observe.Events;
+using Gantry.Store;
+using Gantry.Store.Etcd;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Nodes.Storage;

@@ -1,4 +1,4 @@
-using Gantry.Manager.State.Etcd;
+using Gantry.Store.Etcd;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
 

@@ -1,4 +1,4 @@
-using Gantry.Manager.State.Etcd;
+using Gantry.Store.Etcd;
 using Gantry.Model.Managers;
 
 namespace Gantry.Nodes.Replication;

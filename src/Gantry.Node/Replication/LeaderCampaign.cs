@@ -1,4 +1,4 @@
-using Gantry.Manager.State.Etcd;
+using Gantry.Store.Etcd;
 
 namespace Gantry.Nodes.Replication;
 

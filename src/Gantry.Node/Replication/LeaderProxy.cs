@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text;
 using Gantry.Http;
-using Gantry.Manager.Features.Users;
+using Gantry.Manager.Features.Access.Users;
 using Gantry.Manager.Transport;
 using Gantry.Manager.Transport.OpenApi;
 using Gantry.Model.Managers;

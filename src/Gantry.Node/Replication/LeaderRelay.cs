@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using Gantry.Http;
-using Gantry.Manager.Features.Nodes;
+using Gantry.Manager.Features.Cluster.Nodes;
 using Gantry.Manager.Transport;
 using Gantry.Worker.Session.Https;
 using Microsoft.AspNetCore.Http;

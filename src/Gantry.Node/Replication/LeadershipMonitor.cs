@@ -1,5 +1,5 @@
 using System.Threading.Channels;
-using Gantry.Manager.State.Etcd;
+using Gantry.Store.Etcd;
 
 namespace Gantry.Nodes.Replication;
 

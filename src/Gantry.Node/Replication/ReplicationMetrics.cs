@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
-using Gantry.Manager.Features.Telemetry;
-using Gantry.Manager.State;
+using Gantry.Manager.Features.Observe.Telemetry;
+using Gantry.Store;
 
 namespace Gantry.Nodes.Replication;
 

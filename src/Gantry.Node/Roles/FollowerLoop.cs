@@ -1,4 +1,4 @@
-using Gantry.Manager.State.Etcd;
+using Gantry.Store.Etcd;
 using Gantry.Model.Managers;
 using Gantry.Nodes.Managers;
 using Microsoft.Extensions.Logging;

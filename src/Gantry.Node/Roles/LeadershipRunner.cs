@@ -1,12 +1,13 @@
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.Features.Managers;
-using Gantry.Manager.State;
-using Gantry.Manager.State.Etcd;
+using Gantry.Manager.Features.Cluster.Managers;
+using Gantry.Store;
+using Gantry.Store.Etcd;
 using Gantry.Model.Events;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
 using Gantry.Nodes.Managers;
 using Gantry.Nodes.Replication;
+using Gantry.Orchestration.Queries;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Nodes.Roles;

@@ -1,8 +1,8 @@
 using Gantry.Backup.Archive;
 using Gantry.Backup.Recovery;
 using Gantry.Backup.Storage;
-using Gantry.Manager.State;
-using Gantry.Manager.State.Etcd;
+using Gantry.Store;
+using Gantry.Store.Etcd;
 using Gantry.Model.Nodes;
 using Gantry.Nodes.Http;
 using Gantry.Nodes.Managers;

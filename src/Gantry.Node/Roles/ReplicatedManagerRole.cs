@@ -1,5 +1,5 @@
-using Gantry.Manager.State;
-using Gantry.Manager.State.Etcd;
+using Gantry.Store;
+using Gantry.Store.Etcd;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
 using Gantry.Model.Threading;

@@ -1,16 +1,17 @@
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.Features.Managers;
-using Gantry.Manager.Features.Users;
-using Gantry.Manager.State;
-using Gantry.Manager.State.Etcd;
-using Gantry.Manager.State.Sqlite;
+using Gantry.Manager.Features.Cluster.Managers;
+using Gantry.Manager.Features.Access.Users;
+using Gantry.Store;
+using Gantry.Store.Etcd;
+using Gantry.Store.Sqlite;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Managers;
 using Gantry.Nodes.Managers;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
+using Gantry.Orchestration.Queries;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Nodes.Roles;

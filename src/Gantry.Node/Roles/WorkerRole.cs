@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using Gantry.Host.Files;
 using Gantry.Host.Processes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.State.Etcd;
+using Gantry.Store.Etcd;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;

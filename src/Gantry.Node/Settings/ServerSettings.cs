@@ -1,8 +1,8 @@
 using System.Net;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Ingress;
-using Gantry.Manager.Features.SingleSignOn;
-using Gantry.Manager.State.Etcd;
+using Gantry.Manager.Features.Apps.Ingress;
+using Gantry.Manager.Features.Access.SingleSignOn;
+using Gantry.Store.Etcd;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Worker.ContainerLogs;

@@ -1,6 +1,6 @@
 using System.Text;
 using Gantry.Host.Files;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 

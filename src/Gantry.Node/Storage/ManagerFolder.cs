@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Gantry.Host.Files;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Managers;
 using Gantry.Wire;
 

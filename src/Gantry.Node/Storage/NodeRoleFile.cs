@@ -1,5 +1,5 @@
 using Gantry.Host.Files;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Nodes;
 
 namespace Gantry.Nodes.Storage;

@@ -1,9 +1,9 @@
 using Gantry.Host.Processes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Events;
-using Gantry.Manager.State;
-using Gantry.Manager.State.Etcd;
-using Gantry.Manager.State.Sqlite;
+using Gantry.Manager.Features.Observe.Events;
+using Gantry.Store;
+using Gantry.Store.Etcd;
+using Gantry.Store.Sqlite;
 using Gantry.Model.Ids;
 using Gantry.Nodes.Settings;
 using Microsoft.Extensions.Logging;

@@ -1,5 +1,5 @@
 using Gantry.Manager.Crypto;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;

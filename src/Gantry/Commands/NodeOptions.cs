@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Gantry.Cli.Commands;
-using Gantry.Cli.Commands.Nodes;
+using Gantry.Cli.Commands.Cluster.Nodes;
 using Gantry.Cli.Output;
 using Gantry.Model.Nodes;
 using Gantry.Nodes.Settings;

@@ -1,9 +1,9 @@
 using Gantry.Cli.Commands;
 using Gantry.Cli.Output;
 using Gantry.Host.Files;
-using Gantry.Manager.State;
-using Gantry.Manager.State.Etcd;
-using Gantry.Manager.State.Sqlite;
+using Gantry.Store;
+using Gantry.Store.Etcd;
+using Gantry.Store.Sqlite;
 using Gantry.Model.Ids;
 using Gantry.Nodes;
 using Gantry.Nodes.Settings;

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Gantry.Cli.Commands;
 using Gantry.Cli.Output;
-using Gantry.Manager.Features.SingleSignOn;
+using Gantry.Manager.Features.Access.SingleSignOn;
 using Gantry.Model.Users;
 
 namespace Gantry.Commands;

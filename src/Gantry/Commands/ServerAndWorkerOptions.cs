@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using Gantry.Cli.Commands;
-using Gantry.Cli.Commands.Nodes;
+using Gantry.Cli.Commands.Cluster.Nodes;
 using Gantry.Cli.Output;
 using Gantry.Model.Ingress;
 using Gantry.Nodes.Settings;

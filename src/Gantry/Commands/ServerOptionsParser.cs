@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using Gantry.Cli.Output;
-using Gantry.Manager.Features.Ingress;
+using Gantry.Manager.Features.Apps.Ingress;
 
 namespace Gantry.Commands;
 

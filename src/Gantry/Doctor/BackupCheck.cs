@@ -1,4 +1,4 @@
-using Gantry.Cli.Commands.Cluster;
+using Gantry.Cli.Commands.Cluster.Administration;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;

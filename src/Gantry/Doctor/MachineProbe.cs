@@ -1,5 +1,5 @@
 using System.Net;
-using Gantry.Manager.State.Etcd;
+using Gantry.Store.Etcd;
 using Gantry.Nodes.Storage;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Usage;

@@ -1,6 +1,6 @@
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands;
-using Gantry.Cli.Commands.Cluster;
+using Gantry.Cli.Commands.Cluster.Administration;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;

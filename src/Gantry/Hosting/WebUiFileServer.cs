@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Gantry.Http;
-using Gantry.Manager.Features.RegistryApi;
+using Gantry.Manager.Features.Delivery.RegistryApi;
 using Gantry.Manager.Transport.OpenApi;
 using Microsoft.AspNetCore.Http;
 

@@ -1,5 +1,5 @@
-using Gantry.Manager.State;
-using Gantry.Manager.State.Sqlite;
+using Gantry.Store;
+using Gantry.Store.Sqlite;
 using Gantry.Model.Registries;
 using Gantry.Testing;
 using Gantry.Testing.Docker;

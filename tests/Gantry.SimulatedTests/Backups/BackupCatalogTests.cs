@@ -1,6 +1,6 @@
 using Gantry.Cli.Output;
-using Gantry.Manager.Features.Backups;
-using Gantry.Manager.Features.Backups.Repositories;
+using Gantry.Manager.Features.Data.Backups;
+using Gantry.Manager.Features.Data.Backups.Repositories;
 using Gantry.Model.NodeOperations;
 
 namespace Gantry.SimulatedTests.Backups;

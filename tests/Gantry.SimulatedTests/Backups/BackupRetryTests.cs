@@ -1,5 +1,5 @@
 using Gantry.Cli.Output;
-using Gantry.Manager.Features.Backups;
+using Gantry.Manager.Features.Data.Backups;
 using Gantry.Model.Backups;
 
 namespace Gantry.SimulatedTests.Backups;

@@ -1,7 +1,7 @@
 using Gantry.Backup.Archive;
 using Gantry.Backup.Storage;
 using Gantry.Cli.Output;
-using Gantry.Manager.Features.Backups;
+using Gantry.Manager.Features.Data.Backups;
 using Gantry.Model.Backups;
 using Gantry.SimulatedTests.Simulation;
 using Gantry.Testing.Engine;

@@ -1,6 +1,6 @@
 using Gantry.Cli.Output;
-using Gantry.Manager.State;
-using Gantry.Manager.State.Sqlite;
+using Gantry.Store;
+using Gantry.Store.Sqlite;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.SimulatedTests.Simulation;

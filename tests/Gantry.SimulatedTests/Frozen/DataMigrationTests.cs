@@ -1,7 +1,7 @@
 using System.Text;
 using Gantry.Backup.Archive;
-using Gantry.Manager.State;
-using Gantry.Manager.State.Sqlite;
+using Gantry.Store;
+using Gantry.Store.Sqlite;
 using Gantry.Model.Migrations;
 using Gantry.Nodes;
 using Gantry.Nodes.Storage;

@@ -1,8 +1,9 @@
-using Gantry.Manager.State;
-using Gantry.Manager.State.Sqlite;
-using Gantry.Manager.State.Tables;
+using Gantry.Store;
+using Gantry.Store.Sqlite;
+using Gantry.Store.Tables;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
+using Gantry.Orchestration.Queries;
 using Gantry.SimulatedTests.Simulation;
 using Gantry.Testing;
 using Microsoft.Extensions.Logging.Abstractions;

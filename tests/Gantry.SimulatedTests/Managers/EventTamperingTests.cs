@@ -1,5 +1,5 @@
 using Gantry.Cli.Output;
-using Gantry.Manager.State.Sqlite;
+using Gantry.Store.Sqlite;
 using Gantry.SimulatedTests.Simulation;
 
 namespace Gantry.SimulatedTests.Managers;

@@ -1,5 +1,5 @@
 using Gantry.Cli.Output;
-using Gantry.Manager.Features.Sources;
+using Gantry.Manager.Features.Delivery.Sources;
 using Gantry.Model.Api;
 using Gantry.Testing;
 using Gantry.Testing.Cli;

@@ -1,5 +1,5 @@
 using Gantry.Cli.Output;
-using Gantry.Manager.Orchestration.Endpoints;
+using Gantry.Orchestration.Endpoints;
 using Gantry.Model.Ingress;
 using Gantry.SimulatedTests.Simulation;
 

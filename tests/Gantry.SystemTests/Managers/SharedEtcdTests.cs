@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Gantry.Cli.Output;
-using Gantry.Manager.State.Etcd;
+using Gantry.Store.Etcd;
 using Gantry.Model.Api;
 using Gantry.SystemTests.Labs;
 using Gantry.SystemTests.Testing;

@@ -1,5 +1,5 @@
-using Gantry.Manager.State;
-using Gantry.Manager.State.Sqlite;
+using Gantry.Store;
+using Gantry.Store.Sqlite;
 using Gantry.SystemTests.Labs;
 using Gantry.SystemTests.Testing;
 using Microsoft.Extensions.Logging.Abstractions;

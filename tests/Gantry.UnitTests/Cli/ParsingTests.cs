@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Gantry.Cli;
 using Gantry.Cli.Commands;
-using Gantry.Cli.Commands.Tasks;
+using Gantry.Cli.Commands.Apps.Tasks;
 using Gantry.Model.Api;
 using Gantry.Model.Tasks;
 using Gantry.Testing.Cli;

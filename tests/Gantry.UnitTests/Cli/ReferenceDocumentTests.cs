@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Text;
 using Gantry.Cli;
 using Gantry.Cli.Commands;
-using Gantry.Cli.Commands.Tasks;
+using Gantry.Cli.Commands.Apps.Tasks;
 using Gantry.Commands;
 using Gantry.Testing.Cli;
 using Gantry.UnitTests.Testing;

@@ -1,6 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
-using Gantry.Manager.State.Tables;
+using Gantry.Store.Tables;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Services;

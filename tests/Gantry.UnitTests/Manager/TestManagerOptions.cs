@@ -2,9 +2,9 @@ using Gantry.Backup.Storage;
 using Gantry.Host.Restic;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Sources;
+using Gantry.Manager.Features.Delivery.Sources;
 using Gantry.Manager.Hosting;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 

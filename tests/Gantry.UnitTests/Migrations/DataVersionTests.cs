@@ -1,13 +1,13 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Gantry.Manager.State;
-using Gantry.Manager.State.Etcd;
-using Gantry.Manager.State.Sqlite;
+using Gantry.Store;
+using Gantry.Store.Etcd;
+using Gantry.Store.Sqlite;
 using Gantry.Model.Migrations;
 using Gantry.Nodes;
 using Gantry.Nodes.Storage;
 using Gantry.Testing;
-using Gantry.UnitTests.Manager.State;
+using Gantry.UnitTests.Store;
 using Gantry.Wire;
 using Gantry.Worker.Upgrades;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,7 +1,7 @@
 using System.Text;
-using Gantry.Manager.Orchestration.Planning.Conditions;
-using Gantry.Manager.State;
-using Gantry.Manager.State.Tables;
+using Gantry.Orchestration.Planning.Conditions;
+using Gantry.Store;
+using Gantry.Store.Tables;
 using Gantry.Model.Conditions;
 using Gantry.Model.Migrations;
 using Gantry.Model.NodeOperations;

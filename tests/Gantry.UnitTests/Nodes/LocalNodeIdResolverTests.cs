@@ -1,9 +1,9 @@
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Nodes;
 using Gantry.Nodes.Storage;
-using Gantry.UnitTests.Manager.State;
-using SampleObjects = Gantry.UnitTests.Manager.State.SampleObjects;
+using Gantry.UnitTests.Store;
+using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 
 namespace Gantry.UnitTests.Nodes;
 

@@ -1,4 +1,4 @@
-using Gantry.Manager.Features.Stacks;
+using Gantry.Manager.Features.Apps.Stacks;
 using Gantry.Testing.Compose;
 
 namespace Gantry.UnitTests.Nodes;

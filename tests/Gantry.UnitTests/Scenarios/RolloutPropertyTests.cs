@@ -1,4 +1,4 @@
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;

@@ -1,6 +1,6 @@
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Ids;
 using Microsoft.Extensions.Logging.Abstractions;
 

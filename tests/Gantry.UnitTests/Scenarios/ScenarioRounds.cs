@@ -1,6 +1,6 @@
-using Gantry.Manager.Orchestration.Planning;
-using Gantry.Manager.Orchestration.Reconcile;
-using Gantry.Manager.State;
+using Gantry.Orchestration.Planning;
+using Gantry.Orchestration.Reconcile;
+using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Settings;
 

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Testing;
-using Gantry.UnitTests.Manager.State;
+using Gantry.UnitTests.Store;
 using Gantry.UnitTests.Testing;
 
 namespace Gantry.UnitTests.Scenarios;

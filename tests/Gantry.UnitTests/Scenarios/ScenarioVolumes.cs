@@ -1,9 +1,9 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.Features.Volumes;
-using Gantry.Manager.Orchestration.Planning;
-using Gantry.Manager.Orchestration.Volumes;
-using Gantry.Manager.State;
+using Gantry.Manager.Features.Data.Volumes;
+using Gantry.Orchestration.Planning;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;

@@ -1,6 +1,6 @@
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.Orchestration.Volumes;
-using Gantry.Manager.State;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
 using Gantry.Wire;

@@ -3,7 +3,7 @@ using Gantry.Host.Files;
 using Gantry.Host.Streams;
 using Gantry.Model.Volumes;
 using Gantry.Testing.Engine;
-using Gantry.UnitTests.Manager.State;
+using Gantry.UnitTests.Store;
 using Gantry.Wire;
 using Gantry.Worker.Docker;
 

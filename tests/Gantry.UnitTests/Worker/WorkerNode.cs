@@ -5,7 +5,7 @@ using Gantry.Model.Tasks;
 using Gantry.Testing;
 using Gantry.Testing.Engine;
 using Gantry.Testing.Machine;
-using Gantry.UnitTests.Manager.State;
+using Gantry.UnitTests.Store;
 using Gantry.Wire;
 using Gantry.Worker.Concurrency;
 using Gantry.Worker.ContainerLogs;

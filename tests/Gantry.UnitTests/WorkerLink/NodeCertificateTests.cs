@@ -9,7 +9,7 @@ using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
 using Gantry.Testing;
 using Gantry.Wire;
-using SampleObjects = Gantry.UnitTests.Manager.State.SampleObjects;
+using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 
 namespace Gantry.UnitTests.WorkerLink;
 

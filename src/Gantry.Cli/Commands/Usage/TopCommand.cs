@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Gantry.Cli.Commands.Projects;
+using Gantry.Cli.Commands.Apps.Projects;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;

@@ -1,7 +1,7 @@
 using Gantry.Manager.Changes;
-using Gantry.Manager.Features.Users;
+using Gantry.Manager.Features.Access.Users;
 using Gantry.Model.Users;
-using Gantry.UnitTests.Manager.State;
+using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Manager.Changes;
 

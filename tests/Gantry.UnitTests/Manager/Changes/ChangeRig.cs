@@ -1,17 +1,17 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Images;
-using Gantry.Manager.Features.RegistryLogins;
-using Gantry.Manager.Features.Stacks;
-using Gantry.Manager.State;
-using Gantry.Manager.State.Memory;
+using Gantry.Manager.Features.Delivery.Images;
+using Gantry.Manager.Features.Delivery.RegistryLogins;
+using Gantry.Manager.Features.Apps.Stacks;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
-using Gantry.UnitTests.Manager.Orchestration.Planning;
+using Gantry.UnitTests.Orchestration.Planning;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.UnitTests.Manager.Changes;

@@ -4,7 +4,7 @@ using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Testing.Compose;
-using Gantry.UnitTests.Manager.State;
+using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Manager.Changes;
 

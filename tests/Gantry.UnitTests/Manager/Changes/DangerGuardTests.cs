@@ -1,9 +1,9 @@
 using Gantry.Manager.Changes;
-using Gantry.Manager.Orchestration.Dangers;
+using Gantry.Orchestration.Dangers;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Volumes;
-using Gantry.UnitTests.Manager.State;
+using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Manager.Changes;
 

@@ -1,7 +1,7 @@
 using Gantry.Manager.Changes;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Stacks;
-using Gantry.UnitTests.Manager.State;
+using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Manager.Changes;
 

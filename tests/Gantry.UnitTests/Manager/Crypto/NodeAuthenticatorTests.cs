@@ -1,13 +1,13 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.State;
-using Gantry.Manager.State.Memory;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
 using Gantry.Testing;
-using Gantry.UnitTests.Manager.State;
+using Gantry.UnitTests.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.UnitTests.Manager.Crypto;

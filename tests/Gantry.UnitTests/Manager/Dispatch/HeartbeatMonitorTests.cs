@@ -1,12 +1,12 @@
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Testing;
-using Gantry.UnitTests.Manager.State;
+using Gantry.UnitTests.Store;
 using Microsoft.Extensions.Logging.Abstractions;
-using SampleObjects = Gantry.UnitTests.Manager.State.SampleObjects;
+using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 
 namespace Gantry.UnitTests.Manager.Dispatch;
 

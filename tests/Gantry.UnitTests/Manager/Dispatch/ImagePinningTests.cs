@@ -1,10 +1,10 @@
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.Orchestration.Reconcile.Rollouts;
+using Gantry.Orchestration.Reconcile.Rollouts;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Wire;
-using SampleObjects = Gantry.UnitTests.Manager.State.SampleObjects;
+using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 
 namespace Gantry.UnitTests.Manager.Dispatch;
 

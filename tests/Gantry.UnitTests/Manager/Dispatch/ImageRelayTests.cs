@@ -1,8 +1,8 @@
 using Gantry.Host.Streams;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.State;
-using Gantry.Manager.State.Memory;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
@@ -12,7 +12,7 @@ using Gantry.UnitTests.Manager.Transport;
 using Gantry.UnitTests.Worker;
 using Gantry.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
-using SampleObjects = Gantry.UnitTests.Manager.State.SampleObjects;
+using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 
 namespace Gantry.UnitTests.Manager.Dispatch;
 

@@ -1,7 +1,7 @@
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.State;
-using Gantry.Manager.State.Memory;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
@@ -9,7 +9,7 @@ using Gantry.Model.Tasks;
 using Gantry.Testing;
 using Gantry.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
-using SampleObjects = Gantry.UnitTests.Manager.State.SampleObjects;
+using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 
 namespace Gantry.UnitTests.Manager.Dispatch;
 

@@ -1,5 +1,5 @@
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
@@ -7,7 +7,7 @@ using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
 using Gantry.Testing;
 using Gantry.Wire;
-using SampleObjects = Gantry.UnitTests.Manager.State.SampleObjects;
+using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 
 namespace Gantry.UnitTests.Manager.Dispatch;
 

@@ -1,11 +1,11 @@
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.State;
-using Gantry.Manager.State.Memory;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
-using SampleObjects = Gantry.UnitTests.Manager.State.SampleObjects;
+using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 
 namespace Gantry.UnitTests.Manager.Dispatch;
 

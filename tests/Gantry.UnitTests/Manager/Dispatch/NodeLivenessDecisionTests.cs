@@ -1,7 +1,7 @@
 using Gantry.Manager.Dispatch;
 using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
-using SampleObjects = Gantry.UnitTests.Manager.State.SampleObjects;
+using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 
 namespace Gantry.UnitTests.Manager.Dispatch;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.Orchestration.Planning.Conditions;
-using Gantry.Manager.State;
+using Gantry.Orchestration.Planning.Conditions;
+using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Migrations;
 using Gantry.Model.Nodes;

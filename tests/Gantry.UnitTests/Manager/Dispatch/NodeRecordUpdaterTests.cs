@@ -1,6 +1,6 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.Features.Nodes;
+using Gantry.Manager.Features.Cluster.Nodes;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;

@@ -10,7 +10,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Images;
 using Gantry.Model.Users;
-using Gantry.UnitTests.Manager.Features.Users;
+using Gantry.UnitTests.Manager.Features.Access.Users;
 using Gantry.UnitTests.Testing;
 using Gantry.Wire;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Cluster;
+using Gantry.Manager.Features.Cluster.Administration;
 using Gantry.Manager.Leadership;
 using Gantry.Model.Api;
 using Microsoft.Extensions.DependencyInjection;

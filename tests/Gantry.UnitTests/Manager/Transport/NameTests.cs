@@ -1,5 +1,5 @@
 using Gantry.Client.Routes;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 

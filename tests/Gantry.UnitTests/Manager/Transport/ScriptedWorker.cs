@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Gantry.Host.Streams;
 using Gantry.Manager.NodeCalls;
-using Gantry.Manager.State;
+using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Wire;
 

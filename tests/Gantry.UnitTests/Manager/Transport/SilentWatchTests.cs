@@ -1,12 +1,12 @@
 using System.IO.Pipelines;
 using Gantry.Client;
 using Gantry.Client.Routes;
-using Gantry.Manager.State;
-using Gantry.Manager.State.Memory;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Testing;
-using Gantry.UnitTests.Manager.State;
+using Gantry.UnitTests.Store;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -8,7 +8,7 @@ using Gantry.Host.Streams;
 using Gantry.Manager.Transport.OpenApi;
 using Gantry.Model.Api;
 using Gantry.Model.Tasks;
-using Gantry.UnitTests.Manager.Features.Users;
+using Gantry.UnitTests.Manager.Features.Access.Users;
 using Gantry.Wire;
 
 namespace Gantry.UnitTests.Manager.Transport;

@@ -2,7 +2,7 @@ using System.Net;
 using Gantry.Host.Files;
 using Gantry.Model.Ingress;
 using Gantry.Testing;
-using Gantry.UnitTests.Manager.State;
+using Gantry.UnitTests.Store;
 using Gantry.Wire;
 using Gantry.Worker.Ingress;
 using Microsoft.Extensions.Logging.Abstractions;

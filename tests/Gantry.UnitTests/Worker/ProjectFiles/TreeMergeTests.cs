@@ -3,7 +3,7 @@ using System.Text;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Testing;
-using Gantry.UnitTests.Manager.State;
+using Gantry.UnitTests.Store;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.ProjectFiles;
 using Gantry.Worker.Volumes;

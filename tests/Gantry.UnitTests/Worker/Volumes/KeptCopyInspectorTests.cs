@@ -1,5 +1,5 @@
 using Gantry.Model.Volumes;
-using Gantry.UnitTests.Manager.State;
+using Gantry.UnitTests.Store;
 using Gantry.Worker.Volumes;
 
 namespace Gantry.UnitTests.Worker.Volumes;

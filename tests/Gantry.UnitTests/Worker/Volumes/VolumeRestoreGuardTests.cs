@@ -1,5 +1,5 @@
 using Gantry.Model.Volumes;
-using Gantry.UnitTests.Manager.State;
+using Gantry.UnitTests.Store;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Volumes;

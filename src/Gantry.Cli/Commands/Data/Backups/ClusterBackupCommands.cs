@@ -1,0 +1,51 @@
+using System.CommandLine;
+using Gantry.Backup.Archive;
+using Gantry.Cli.Client;
+using Gantry.Cli.Commands.Cluster.Administration;
+using Gantry.Cli.Commands.Data.Volumes;
+using Gantry.Cli.Output;
+using Gantry.Client.Routes;
+
+namespace Gantry.Cli.Commands.Data.Backups;
+
+/// <summary><c>gantry cluster backup</c></summary>
+internal static class ClusterBackupCommands
+{
+    public static Command Create(SharedArguments shared)
+    {
+        var file = new Argument<string>("FILE")
+        {
+            Description = "File to write, s3://BUCKET/KEY, or - for standard output",
+        };
+        var endpoint = VolumeBackupCommands.CreateEndpointOption();
+        return new Command(
+            "backup",
+            "Save the stacks, secrets, users, events and keys of the cluster in an encrypted file. Volumes are not included. Restore it with 'gantry server --restore'"
+        )
+            .With(file, endpoint)
+            .WithAction(shared, async (context, ct) =>
+            {
+                // These were commands, and an old script must not take a file of that name for their result.
+                var place = context.Get(file);
+                if (place is "ls" or "list" or "run" or "configure" or "key" or "verify")
+                    throw CliException.CreateUsageError(
+                        $"This command is now 'gantry backup {place}'.",
+                        $"To write a file of that name, use ./{place}."
+                    );
+
+                var location = new BackupLocation(place, context.Get(endpoint), context.Environment);
+                await location.WriteAsync(
+                    async to =>
+                    {
+                        var bytes = await context.Api.GetBytesAsync(BackupApi.Download, ct);
+                        var archive = await ClusterArchive.ReadAsync(new MemoryStream(bytes.ToArray()), ct);
+                        await to.WriteAsync(archive.Bytes, ct);
+                    },
+                    ct
+                );
+                context.Printer.WriteNote($"Saved the backup to {location}.");
+                ClusterStatusCommand.WarnAboutKey(context.Printer, await ClusterStatusCommand.ReadAsync(context, ct));
+                return ExitCode.Ok;
+            });
+    }
+}

@@ -1,7 +1,0 @@
-namespace Gantry.Manager.Features.Autoscaling;
-
-/// <summary>The types of the events that autoscaling records.</summary>
-internal static class AutoscaleEventType
-{
-    public const string Scaled = "service.autoscaled";
-}

@@ -1,8 +1,0 @@
-namespace Gantry.Manager.Features.Imports;
-
-/// <summary>The event types of imports. docs/event-types.md describes them.</summary>
-internal static class ImportEventType
-{
-    public const string Requested = "import.requested";
-    public const string UndoRequested = "import.undo_requested";
-}

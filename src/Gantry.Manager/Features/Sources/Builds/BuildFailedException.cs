@@ -1,4 +1,0 @@
-namespace Gantry.Manager.Features.Sources.Builds;
-
-/// <summary>A build has failed, and would fail again. The lines of the message after the first are from its log.</summary>
-internal sealed class BuildFailedException(string message) : Exception(message);

@@ -1,4 +1,0 @@
-namespace Gantry.Manager.Features.Users;
-
-/// <summary>Is registered as a service only while single sign-on is on.</summary>
-internal sealed record IdentityProvider(string Issuer);

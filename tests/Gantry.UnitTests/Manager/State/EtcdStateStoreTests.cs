@@ -1,7 +1,0 @@
-using Gantry.Testing;
-
-namespace Gantry.UnitTests.Manager.State;
-
-public sealed class EtcdStateStoreTests(EtcdCluster etcd)
-    : StateStoreContract(TestedBackend.Etcd(etcd)),
-        IClassFixture<EtcdCluster>;

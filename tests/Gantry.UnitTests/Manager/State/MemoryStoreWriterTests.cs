@@ -1,3 +1,0 @@
-namespace Gantry.UnitTests.Manager.State;
-
-public sealed class MemoryStoreWriterTests() : StoreWriterContract(TestedBackend.Memory());

@@ -1,3 +1,0 @@
-namespace Gantry.UnitTests.Manager.State;
-
-public sealed class SqliteStateStoreTests() : StateStoreContract(TestedBackend.Sqlite());

@@ -1,0 +1,3 @@
+namespace Gantry.UnitTests.Store;
+
+public sealed class SqliteStateStoreTests() : StateStoreContract(TestedBackend.Sqlite());

@@ -1,0 +1,3 @@
+namespace Gantry.UnitTests.Store;
+
+public sealed class SqliteStoreHistoryTests() : StoreHistoryContract(TestedBackend.Sqlite());

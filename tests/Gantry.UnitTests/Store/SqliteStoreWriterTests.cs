@@ -1,0 +1,3 @@
+namespace Gantry.UnitTests.Store;
+
+public sealed class SqliteStoreWriterTests() : StoreWriterContract(TestedBackend.Sqlite());
