@@ -112,9 +112,6 @@ internal static class HabitHints
         ),
         (["gantry ps --services"], "Use: gantry status"),
         (["gantry logs --no-color"], "Set NO_COLOR=1. Output to a pipe has no colors."),
-        (["gantry ingress certs"], "Use: gantry certificate ls"),
-        (["gantry events verify"], "Use: gantry audit verify"),
-        (["gantry cron history"], "Use: gantry job history"),
     }
         .SelectMany(row => row.Words.Select(words => KeyValuePair.Create(words, row.Hint)))
         .ToDictionary();

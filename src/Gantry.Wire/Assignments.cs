@@ -54,7 +54,7 @@ public sealed record Assignments(
     /// <summary>Null: unchanged.</summary>
     public AssignedManagers? Managers { get; init; }
 
-    /// <summary>Set only on the wire, for a worker that <see cref="WorkerHello.ReadsDeltas"/>. See <see cref="AssignmentCodec"/>.</summary>
+    /// <summary>Set only on the wire. See <see cref="AssignmentCodec"/>.</summary>
     public AssignmentDeltas? Deltas { get; init; }
 
     /// <summary>The number of the store's revision that this message was built from.</summary>

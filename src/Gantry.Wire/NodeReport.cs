@@ -64,8 +64,8 @@ public sealed record NodeReport(
     /// <summary>Published ports that are left to local processes. Null until the worker has checked.</summary>
     public IReadOnlyList<ConflictingPort>? HeldPorts { get; init; }
 
-    /// <summary>Null from a worker of build a920529f. Use <see cref="ListProblems"/> and <see cref="WithProblems"/>.</summary>
-    public IReadOnlyList<NodeProblem>? Problems { get; init; }
+    /// <summary>What does not work on the node.</summary>
+public IReadOnlyList<NodeProblem> Problems { get; init => field = value ?? []; } = [];
 
     /// <summary>The traffic of the node's ingress, by service.</summary>
     public IReadOnlyList<ServiceIngressTraffic> Ingress
@@ -81,42 +81,7 @@ public sealed record NodeReport(
         init => field = value ?? [];
     } = [];
 
-    // Build a920529f has these five instead of the list. During an upgrade it is the worker, or the leader.
-    public string? MeshProblem { get; init; }
-
-    public string? RulesProblem { get; init; }
-
-    public bool IsDiskStalled { get; init; }
-
-    public string? DiskProblem { get; init; }
-
-    public string? IngressProblem { get; init; }
-
-    public IReadOnlyList<NodeProblem> ListProblems() =>
-        Problems
-        ?? NodeProblem.ListPresent(
-            (NodeProblemType.MeshDown, MeshProblem),
-            (NodeProblemType.RulesFailed, RulesProblem),
-            (NodeProblemType.DiskStalled, IsDiskStalled ? NodeProblem.StalledDiskMessage : null),
-            (NodeProblemType.DiskUnwritable, DiskProblem),
-            (NodeProblemType.IngressBlocked, IngressProblem)
-        );
-
-    public NodeReport WithProblems(IReadOnlyList<NodeProblem> problems)
-    {
-        return this with
-        {
-            Problems = problems,
-            MeshProblem = FindMessage(NodeProblemType.MeshDown),
-            RulesProblem = FindMessage(NodeProblemType.RulesFailed),
-            IsDiskStalled = FindMessage(NodeProblemType.DiskStalled) is not null,
-            DiskProblem = FindMessage(NodeProblemType.DiskUnwritable),
-            IngressProblem = FindMessage(NodeProblemType.IngressBlocked),
-        };
-
-        string? FindMessage(string type) => problems.FirstOrDefault(problem => problem.Type == type)?.Message;
     }
-}
 
 /// <summary>The resource usage of a running task, from its cgroup.</summary>
 /// <param name="CpuShare">Cores in use over the last ten seconds, for example 0.25.</param>

@@ -33,6 +33,5 @@ public sealed record WorkerHello(
     /// <summary>Null if the worker has had no assignments.</summary>
     public FollowedRevision? Followed { get; init; }
 
-    /// <summary>Whether it reads <see cref="Assignments.Deltas"/> and <see cref="Assignments.Managers"/>. The previous release does not.</summary>
-    public bool ReadsDeltas { get; init; }
+    
 }

@@ -36,7 +36,7 @@ internal sealed class IncrementalAssignmentChecker
         new(node, new DnsUpdateThrottle(TimeProvider.System), TimeProvider.System)
         {
             Registration = new WorkerRegistration(
-                new WorkerHello(node, "", "", 0, 0, Facts: null!) { ReadsDeltas = true }
+                new WorkerHello(node, "", "", 0, 0, Facts: null!) 
             ),
         };
 }

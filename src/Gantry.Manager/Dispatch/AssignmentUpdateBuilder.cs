@@ -89,9 +89,9 @@ internal sealed class AssignmentUpdateBuilder(
             return new ManagerToWorkerMessage(WantsInventory: _wantsInventory = settings.IsRestoring);
 
         var isHeldBack = settings.Restore is { ConfirmedAt: null };
-        var readsDeltas = Registration?.Hello.ReadsDeltas == true;
+        
         var hasOtherManagers = _managers?.Managers.IsSameAs(shared.GetManagers(node)) == false;
-        if (hasOtherManagers && (isHeldBack || !readsDeltas))
+        if (hasOtherManagers && isHeldBack)
             throw new WorkerConnectionException("The managers of the cluster have changed.");
         if (isHeldBack || BuildNext(shared, ct) is not { } next)
             return null;
@@ -99,7 +99,7 @@ internal sealed class AssignmentUpdateBuilder(
         next = next with { Revision = shared.State.Revision.Number };
         if (hasOtherManagers)
             _managers = new SentManagers(shared.GetManagers(node), next.Revision);
-        return new ManagerToWorkerMessage(readsDeltas ? _codec.Encode(next) : next);
+        return new ManagerToWorkerMessage(_codec.Encode(next));
     }
 
     /// <returns>

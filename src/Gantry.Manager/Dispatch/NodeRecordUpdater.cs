@@ -202,8 +202,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
 
     private IReadOnlyList<NodeProblem> MergeProblems(Node node, NodeReport report)
     {
-        var problems = report
-            .ListProblems()
+        var problems = report.Problems
             .DistinctBy(problem => problem.Type)
             .Select(problem => problem with { Since = node.FindProblem(problem.Type)?.Since ?? time.GetUtcNow() });
         return MergeList(node.Problems, [.. problems]);

@@ -6,10 +6,10 @@ namespace Gantry.Model.Managers;
 /// <param name="UnlockKey">Opens secrets that have a passphrase; null if the sender cannot. Kept in memory only.</param>
 public sealed record ManagerPing(string MemberId, string Version, EtcdMemberStatus Etcd, byte[]? UnlockKey = null)
 {
-    /// <summary>Where the sender's API is now. Null from an older version.</summary>
+    /// <summary>Where the sender's API is now.</summary>
     public string? Address { get; init; }
 
-    /// <summary>Where the sender's etcd member is now. Null from an older version.</summary>
+    /// <summary>Where the sender's etcd member is now.</summary>
     public string? PeerUrl { get; init; }
 
     /// <summary>The newest data version that the sender reads; 0 if it checks none.</summary>
@@ -22,7 +22,7 @@ public sealed record ManagerPing(string MemberId, string Version, EtcdMemberStat
     public double? DiskShare { get; init; }
 
     /// <summary>
-    /// A hash for each <see cref="SharedOption"/> that the sender was started with. Null from an older version.
+    /// A hash for each <see cref="SharedOption"/> that the sender was started with.
     /// </summary>
     public IReadOnlyDictionary<string, string>? Options { get; init; }
 }

@@ -131,7 +131,7 @@ internal sealed class NodeStatusReporter(
                 Nullable.Compare(discovery.RepairedAt, mesh.RepairedAt) > 0 ? discovery.RepairedAt : mesh.RepairedAt,
             SilentPeers = mesh.Link?.SilentPeers ?? [],
         };
-        report = report.WithProblems(ListProblems());
+        report = report with { Problems = ListProblems() };
         return _sendsInventory ? await statusCollector.AddInventoryAsync(report, mesh.Assigned, ct) : report;
     }
 

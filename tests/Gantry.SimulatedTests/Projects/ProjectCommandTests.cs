@@ -123,9 +123,6 @@ public sealed class ProjectCommandTests
     [InlineData("env unset A", "gantry env rm")]
     [InlineData("rollout undo", "gantry rollback")]
     [InlineData("up --scale web=2", "gantry scale")]
-    [InlineData("cron history shop_tick", "gantry job history")]
-    [InlineData("events verify", "gantry audit verify")]
-    [InlineData("cluster backup key", "gantry backup key")]
     public async Task A_habit_gets_a_pointer_to_the_right_command(string command, string expected)
     {
         var result = await new CliRun().RunAsync(command.Split(' '));

@@ -34,9 +34,7 @@ public sealed record StackChangeResponse(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BuildingCommit { get; init; }
 
-    /// <summary>Returns <see cref="WarningGroups"/>, which older servers do not send.</summary>
-    public IReadOnlyList<WarningGroup> GetWarningGroups() =>
-        WarningGroups ?? [.. Warnings.Select(warning => new WarningGroup(WarningGroup.Status, [warning]))];
+    
 }
 
 /// <summary>A running task that moves to a better node.</summary>

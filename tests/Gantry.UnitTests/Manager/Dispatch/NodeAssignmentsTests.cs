@@ -146,7 +146,7 @@ public sealed class NodeAssignmentsTests
     {
         _tx.Put(_web with { FileSpec = _web.FileSpec with { Replicas = 1 } });
         var shared = ClusterWideAssignments.Build(_tx.State, managers: ["https://m1"]);
-        var feed = CreateFeed(readsDeltas: true);
+        var feed = CreateFeed();
         feed.BuildNextMessage(shared, Ct);
 
         _tx.Put(_web with { FileSpec = _web.FileSpec with { Replicas = 3 } });
@@ -158,10 +158,8 @@ public sealed class NodeAssignmentsTests
         Assert.False(Assert.Single(update?.Tasks ?? []).IsOnlyReplica);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Only_a_changed_port_is_sent_to_a_worker_that_reads_deltas(bool readsDeltas)
+    [Fact]
+public void Only_a_changed_port_is_sent()
     {
         _tx.Put(
             _web with
@@ -171,7 +169,7 @@ public sealed class NodeAssignmentsTests
         );
         _tx.Put(_db with { FileSpec = _db.FileSpec with { Ports = [new PublishedPort(Target: 81, Published: 8081)] } });
         var shared = ClusterWideAssignments.Build(_tx.State, managers: ["https://m1"]);
-        var feed = CreateFeed(readsDeltas);
+        var feed = CreateFeed();
         feed.BuildNextMessage(shared, Ct);
 
         Run(_web, _here, "10.128.0.3");
@@ -181,13 +179,13 @@ public sealed class NodeAssignmentsTests
         )?.Assignments;
 
         var routes = update?.Routes ?? update?.Deltas?.Routes?.Inserted.Select(inserted => inserted.Item) ?? [];
-        Assert.Equal(readsDeltas ? [8080] : [8081, 8080], routes.Select(route => route.Published));
+        Assert.Equal([8080], routes.Select(route => route.Published));
     }
 
     [Fact]
     public void A_node_knows_a_new_manager_once_it_has_acknowledged_the_assignments_with_it()
     {
-        var feed = CreateFeed(readsDeltas: true);
+        var feed = CreateFeed();
         var shared = ClusterWideAssignments.Build(_tx.State, managers: ["https://m1"]);
         feed.BuildNextMessage(shared, Ct);
 
@@ -202,18 +200,7 @@ public sealed class NodeAssignmentsTests
         Assert.True(feed.KnowsManager("https://m2"));
     }
 
-    [Fact]
-    public void A_worker_of_the_previous_release_learns_a_new_manager_in_a_new_session()
-    {
-        var feed = CreateFeed(readsDeltas: false);
-        var shared = ClusterWideAssignments.Build(_tx.State, managers: ["https://m1"]);
-        feed.BuildNextMessage(shared, Ct);
-
-        var later = ClusterWideAssignments.Build(_tx.State, shared, ["https://m1", "https://m2"]);
-
-        Assert.False(feed.IsUpToDate(later));
-        Assert.False(Assert.Throws<WorkerConnectionException>(() => feed.BuildNextMessage(later, Ct)).IsRefused);
-    }
+    
 
     [Fact]
     public void A_task_stop_is_sent_to_its_node()
@@ -362,12 +349,10 @@ public sealed class NodeAssignmentsTests
         Assert.True(applied.HasApplied(20) && applied.IsUpToDate);
     }
 
-    private AssignmentUpdateBuilder CreateFeed(bool readsDeltas)
+    private AssignmentUpdateBuilder CreateFeed()
     {
         var hello = new WorkerHello(_here.Id, _here.Name, _here.Address, 0, 0, _here.Facts)
-        {
-            ReadsDeltas = readsDeltas,
-        };
+        ;
         return new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(TimeProvider.System), TimeProvider.System)
         {
             Registration = new WorkerRegistration(hello, new AssignedManagers(["https://m1"], IsPromoted: false)),

@@ -31,25 +31,18 @@ public sealed class NodeProblemTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
     [Theory]
-    [InlineData("meshProblem", "\"no link\"", "network_unavailable MeshDown")]
-    [InlineData("rulesProblem", "\"nft failed\"", "network_unavailable RulesFailed")]
-    [InlineData("isDiskStalled", "true", "disk_stalled Overdue")]
-    [InlineData("diskProblem", "\"read-only\"", "disk_unwritable Failed")]
-    [InlineData("ingressProblem", "\"port 80 is in use\"", "ingress_blocked Failed")]
-    public async Task A_worker_and_a_leader_of_the_previous_build_are_understood(
-        string member,
-        string value,
-        string shown
-    )
-    {
-        var old = JsonWithoutDefaults.Read<NodeReport>(AddMember(JsonWithoutDefaults.WriteBytes(Fine), member, value));
+[InlineData(NodeProblemType.MeshDown, "network_unavailable MeshDown")]
+[InlineData(NodeProblemType.RulesFailed, "network_unavailable RulesFailed")]
+[InlineData(NodeProblemType.DiskStalled, "disk_stalled Overdue")]
+[InlineData(NodeProblemType.DiskUnwritable, "disk_unwritable Failed")]
+[InlineData(NodeProblemType.IngressBlocked, "ingress_blocked Failed")]
+public async Task A_problem_is_a_condition_until_a_report_lacks_it(string type, string shown)
+{
+var conditions = await ReportAsync(Fine with { Problems = [new(type, "it fails")] });
 
-        var conditions = await ReportAsync(old);
-
-        Assert.Equal(shown, Format(Assert.Single(conditions)));
-        Assert.Equal(old, Fine.WithProblems(old.ListProblems()) with { Problems = null });
-        Assert.Empty(await ReportAsync(Fine));
-    }
+Assert.Equal(shown, Format(Assert.Single(conditions)));
+Assert.Empty(await ReportAsync(Fine));
+}
 
     [Theory]
     [InlineData("meshProblem", "\"no link\"", "network_unavailable MeshDown")]
@@ -80,9 +73,9 @@ public sealed class NodeProblemTests : IAsyncLifetime
     public async Task A_problem_of_any_type_is_a_condition_since_its_first_report()
     {
         var began = _rig.Time.GetUtcNow();
-        await ReportAsync(Fine.WithProblems([new("fan_failed", "one fan stands still")]));
+        await ReportAsync(Fine with { Problems = [new("fan_failed", "one fan stands still")] });
         _rig.Time.Advance(TimeSpan.FromMinutes(1));
-        var report = Fine.WithProblems([new("fan_failed", "both fans stand still")]);
+        var report = Fine with { Problems = [new("fan_failed", "both fans stand still")] };
 
         var condition = Assert.Single(await ReportAsync(report));
         var revision = _rig.Store.Current.Revision;

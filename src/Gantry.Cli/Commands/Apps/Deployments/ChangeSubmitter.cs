@@ -60,7 +60,7 @@ internal sealed class ChangeSubmitter(CommandContext context)
     public async Task<int> DeployAsync(ApiRequest<StackChangeResponse> deploy, CancellationToken ct)
     {
         var response = await SendAsync(deploy, ct);
-        Target?.Remember(RepeatedWarnings.ListHashes(response.GetWarningGroups()));
+        Target?.Remember(RepeatedWarnings.ListHashes(response.WarningGroups ?? []));
         _owesUrls = PrintsProgressText && !context.Get(context.Common.Detach);
         var code = await FollowAsync(response, $"{response.Plan.Stack} is already up to date.", ct);
         if (code == ExitCode.Ok)
@@ -91,7 +91,7 @@ internal sealed class ChangeSubmitter(CommandContext context)
         var isSilent = context.IsQuiet || context.IsGiven(context.Common.Output);
         if (context.IsGiven(context.Common.Output))
             StackChangePlanFormatter.PrintAs(context, response);
-        PrintNewWarnings(response.GetWarningGroups());
+        PrintNewWarnings(response.WarningGroups ?? []);
         var deployment = response.DeploymentId;
         if (response.BuildingCommit is { } commit)
         {

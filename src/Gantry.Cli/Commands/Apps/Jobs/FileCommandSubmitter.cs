@@ -164,7 +164,7 @@ internal sealed class FileCommandSubmitter(
                 ct
             );
         var response = await context.Api.CallAsync(call.WithHeader("Prefer", "return=minimal"), ct);
-        new ChangeSubmitter(context).PrintWarnings(response.GetWarningGroups());
+        new ChangeSubmitter(context).PrintWarnings(response.WarningGroups ?? []);
         return response;
     }
 

@@ -247,7 +247,7 @@ internal static class DeployCommand
         if (DescribeLoss(preview, context.Get(context.Common.RemoveOrphans)) is not { } summary)
         {
             var replaces = plan.Services.Any(s => s.Kind == PlannedChangeType.Replace);
-            var hasNewWarning = RepeatedWarnings.Remove(preview.GetWarningGroups(), knownWarnings ?? []) is [_, ..];
+            var hasNewWarning = RepeatedWarnings.Remove(preview.WarningGroups ?? [], knownWarnings ?? []) is [_, ..];
             var asks = context.IsInteractive && replaces && hasNewWarning;
             return !asks || await ConfirmationPrompt.ConfirmAsync(context, preview, question, ct);
         }
@@ -273,7 +273,7 @@ internal static class DeployCommand
             .Concat(plan.Volumes.Where(v => v.Kind == PlannedChangeType.Remove).Select(v => v.Name))
             .Concat(plan.RemovedEndpoints ?? [])
             .ToList();
-        var undone = preview.GetWarningGroups().FirstOrDefault(group => group.Kind == WarningGroup.ReplacedEdits);
+        var undone = preview.WarningGroups?.FirstOrDefault(group => group.Kind == WarningGroup.ReplacedEdits);
         if (removed is [])
             return undone?.Messages[0];
         return $"This deploy removes {string.Join(", ", removed)}. {undone?.Messages[0]}".TrimEnd();

@@ -267,9 +267,7 @@ internal sealed class DeployRequestBuilder(
                 is true
         );
 
-    /// <returns>Null if the server does not have that route yet.</returns>
-    private Task<DeployInputs?> FetchInputsAsync(string name, CancellationToken ct) =>
-        context.Api.FindAsync(StackApi.GetInputs.Bind(name).WithQuery("trees", true), ct);
+    private Task<DeployInputs> FetchInputsAsync(string name, CancellationToken ct) => context.Api.CallAsync(StackApi.GetInputs.Bind(name).WithQuery("trees", true), ct);
 
     /// <summary>An override file that is not in git may be a laptop's or the server's own, so the user is asked once.</summary>
     private async Task<bool> UsesOverrideAsync(ComposeFileOptions source, CancellationToken ct)

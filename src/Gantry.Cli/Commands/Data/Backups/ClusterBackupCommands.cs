@@ -25,15 +25,7 @@ internal static class ClusterBackupCommands
             .With(file, endpoint)
             .WithAction(shared, async (context, ct) =>
             {
-                // These were commands, and an old script must not take a file of that name for their result.
-                var place = context.Get(file);
-                if (place is "ls" or "list" or "run" or "configure" or "key" or "verify")
-                    throw CliException.CreateUsageError(
-                        $"This command is now 'gantry backup {place}'.",
-                        $"To write a file of that name, use ./{place}."
-                    );
-
-                var location = new BackupLocation(place, context.Get(endpoint), context.Environment);
+                var location = new BackupLocation(context.Get(file), context.Get(endpoint), context.Environment);
                 await location.WriteAsync(
                     async to =>
                     {

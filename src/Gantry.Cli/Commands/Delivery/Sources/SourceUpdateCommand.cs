@@ -89,11 +89,11 @@ internal static class SourceUpdateCommand
     )
     {
         var plan = await FileConflictPrompt.CallAsync(context, change.AsDryRun(), ChangeSubmitter.FetchTimeout, ct);
-        new ChangeSubmitter(context).PrintWarnings(plan.GetWarningGroups());
+        new ChangeSubmitter(context).PrintWarnings(plan.WarningGroups ?? []);
         if (!await ConfirmationPrompt.ConfirmAsync(context.Printer, $"Change the previews of {plan.Plan.Stack}?", ct))
             return ExitCode.Error;
 
-        var shown = RepeatedWarnings.ListHashes(plan.GetWarningGroups());
+        var shown = RepeatedWarnings.ListHashes(plan.WarningGroups ?? []);
         return await new ChangeSubmitter(context) { Fetches = true, KnownWarnings = shown }.RunAsync(change, ct);
     }
 
