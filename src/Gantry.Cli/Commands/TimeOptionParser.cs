@@ -12,7 +12,7 @@ internal static class TimeOptionParser
 {
     /// <exception cref="CliException">The text is not a duration; the message names the option.</exception>
     public static TimeSpan Parse(string option, string text) =>
-        ApiDurationParser.TryParse(text, out var span)
+        DurationParser.Parse(text) is { } span
             ? span
             : throw CliException.CreateUsageError($"{option} {text}: must be a duration such as 90s, 10m or 1h30m.");
 
@@ -22,7 +22,7 @@ internal static class TimeOptionParser
         const string form = "yyyy-MM-ddTHH:mm:ss.fffffffZ";
         if (text is null)
             return null;
-        if (ApiDurationParser.TryParse(text, out var ago))
+        if (DurationParser.Parse(text) is { } ago)
             return (now - ago).UtcDateTime.ToString(form, CultureInfo.InvariantCulture);
         if (
             double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var unix)

@@ -1,3 +1,4 @@
+using Gantry.Model.Api;
 using System.Text.RegularExpressions;
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;

@@ -1,3 +1,4 @@
+using Gantry.Model.Api;
 using System.Globalization;
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;

@@ -1,3 +1,4 @@
+using Gantry.Model.Api;
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
 using Gantry.Model.Services;

@@ -1,3 +1,4 @@
+using Gantry.Model.Api;
 using System.Text.RegularExpressions;
 
 namespace Gantry.Compose.Values;

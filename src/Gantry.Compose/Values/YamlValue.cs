@@ -1,3 +1,4 @@
+using Gantry.Model.Api;
 using System.Diagnostics.CodeAnalysis;
 using Gantry.Compose.Reading;
 

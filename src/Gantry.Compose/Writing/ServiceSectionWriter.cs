@@ -1,3 +1,4 @@
+using Gantry.Model.Api;
 using System.Text.Json.Nodes;
 using Gantry.Compose.Values;
 using Gantry.Model.Services;

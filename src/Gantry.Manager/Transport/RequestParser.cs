@@ -61,7 +61,7 @@ internal static class RequestParser
         {
             if (http.GetQueryText(name) is not { } text)
                 return null;
-            return ApiDurationParser.TryParse(text, out var span) && span >= min && span <= max
+            return DurationParser.Parse(text) is { } span && span >= min && span <= max
                 ? span
                 : throw ApiProblemFactory.CreateInvalidRequest(
                     $"'{name}' must be a duration from {min.TotalMinutes:0}m to {max.TotalHours:0}h, such as 90m, but it is '{text}'."

@@ -1,3 +1,4 @@
+using Gantry.Model.Api;
 using System.Globalization;
 using System.Text.Json;
 using Gantry.Compose.LongForms;

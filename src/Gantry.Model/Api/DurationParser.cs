@@ -1,9 +1,9 @@
 using System.Globalization;
 
-namespace Gantry.Compose.Values;
+namespace Gantry.Model.Api;
 
-/// <summary>Parses durations such as <c>1m30s</c>. source: compose-spec "Specifying durations", str2duration</summary>
-internal static class DurationParser
+/// <summary>Durations as files, options and URLs have them, such as <c>1m30s</c>. source: compose-spec "Specifying durations", str2duration</summary>
+public static class DurationParser
 {
     // Longest first, so that "ms" is not read as minutes.
     private static readonly (string Unit, double Seconds)[] Units =
