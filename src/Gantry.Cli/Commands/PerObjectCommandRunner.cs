@@ -42,10 +42,10 @@ internal static class PerObjectCommandRunner
             : ExitCode.Error;
     }
 
-    /// <summary>Deletes objects of one kind and prints their names.</summary>
+    /// <summary>Sends a change without a body for each object, and prints their names.</summary>
     /// <param name="dryRunText">What <c>--dry-run</c> prints for a name.</param>
     /// <inheritdoc cref="RunAsync" path="/returns"/>
-    public static Task<int> DeleteAsync<T>(
+    public static Task<int> ChangeEachAsync<T>(
         CommandContext context,
         ApiRoute<T> route,
         IReadOnlyList<string> names,

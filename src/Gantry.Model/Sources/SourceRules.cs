@@ -19,7 +19,7 @@ public static class SourceRules
         public GitSource RequestRedeploy(DateTimeOffset now) =>
             source.RequestReread(now) with
             {
-                Input = source.Input is { } input ? input with { Hash = "" } : null,
+                Input = source.Input?.ForgetHash(),
             };
 
         /// <summary>After settings were stored without a deploy. They may be what a refused commit has lacked.</summary>

@@ -54,7 +54,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
     public ManagerTerm(NodeContext node, ManagerHost host, StateStore store, NodeId id, LocalManager local)
     {
         (_node, _router, _local, _log) = (node, host.Router, local, node.Logs.CreateLogger<ManagerTerm>());
-        _feature = new TermFeature(local.Group is not null, local.ConfirmLeadershipAsync, _ended.Token);
+        _feature = new TermFeature(local.Group is not null, local.Quorum.ConfirmLeadershipAsync, _ended.Token);
         Cipher = host.OpenCipher(store.Current, local.IsReadOnly);
         Token = AdminToken.Open(host.Keys, node.Settings.Administrator.Token);
         Store = store;
@@ -104,20 +104,15 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
                             Address = node.Settings.ManagerAddress,
                             PeerUrl = node.Settings.PeerUrl,
                             IsOnTrial = node.Platform.Process.IsOnTrial,
-                            FindEtcdBinary = node.FindEtcd,
-                            GetDiskShare = node.GetDiskShare,
-                            FindStoreProblem = () =>
-                                ServerSelfChecks.FindStoreProblem(local.IsReadOnly ? null : store, node.DataDirectory),
-                            FindLoopProblem = node.Worker.Failures.FindProblem,
-                            FindOtherOptions = (other, own) =>
-                                [.. shared.FindDifferences(other, own, host.Keys.HasPassphrase)],
+                            
                             HasExternalEtcd = node.Settings.Etcd is not null,
                             EtcdVersions = node.Settings.Etcd is { } etcd
                                 ? new EtcdVersionProbe(etcd, node.Time)
                                 : null,
                         }
                     )
-                    .AddSingleton(host.Telemetry)
+                    .AddSingleton<IManagerMachine>(new ManagerMachine(node, host, store, local, shared))
+.AddSingleton(host.Telemetry)
                     .AddSingleton(new RegistryAddresses(host.Listeners.GetApiAddresses(), ListManagers))
                     .AddManager(options)
                     .AddIdentityProvider(shared.Oidc?.Value),
@@ -170,7 +165,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
     public async Task<bool> TryServeAsync(HttpContext http)
     {
         // Reads and refusals write nothing that the fence would stop, so they need the quorum's word too.
-        if (!await _local.ConfirmLeadershipAsync())
+        if (!await _local.Quorum.ConfirmLeadershipAsync())
             return false;
         Interlocked.Increment(ref _requests);
         try

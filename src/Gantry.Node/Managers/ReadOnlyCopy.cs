@@ -35,7 +35,7 @@ internal sealed class ReadOnlyCopy(ManagerTerm term) : IAsyncDisposable
         {
             LeaderLostAt = node.Time.GetUtcNow() - leaderSilence,
             Group = etcd.Membership.Group,
-            GetEtcdStatus = () => etcd.Status,
+            Quorum = new NoQuorum(() => etcd.Status),
         };
         return new ReadOnlyCopy(new ManagerTerm(node, host, store, id, local));
     }

@@ -64,9 +64,7 @@ internal sealed partial class LeadershipRunner(NodeContext node, ManagerHost hos
                 Term = number,
                 Etcd = _etcd.Admin,
                 Group = _etcd.Membership.Group,
-                GetEtcdStatus = () => _etcd.Status,
-                ConfirmLeadershipAsync = monitor.ConfirmAsync,
-                CanConnectAsync = node.Platform.Etcd.CanConnectAsync,
+                Quorum = new EtcdQuorum(_etcd, monitor, node),
             };
             await using var term = new ManagerTerm(node, host, store, replica.NodeId, local);
 
@@ -164,4 +162,13 @@ internal sealed partial class LeadershipRunner(NodeContext node, ManagerHost hos
 
     [LoggerMessage(LogLevel.Error, "This manager could not lead, and stands back for a moment: {Reason}")]
     private partial void LogFailed(string reason, Exception? failure);
+
+private sealed class EtcdQuorum(IManagerEtcd etcd, LeadershipMonitor monitor, NodeContext node) : IManagerQuorum
+{
+public EtcdMemberStatus EtcdStatus => etcd.Status;
+
+public Task<bool> ConfirmLeadershipAsync() => monitor.ConfirmAsync();
+
+public Task<bool> CanConnectAsync(Uri peer, CancellationToken ct) => node.Platform.Etcd.CanConnectAsync(peer, ct);
+}
 }

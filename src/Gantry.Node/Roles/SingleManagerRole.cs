@@ -37,7 +37,7 @@ internal sealed partial class SingleManagerRole(NodeContext node, ManagerHost ho
             host,
             store,
             id,
-            new LocalManager { FindPromotionProblem = node.FindReplicationProblem }
+            new LocalManager { Quorum = new NoQuorum() }
         );
         SaveToken(term.Token);
         await CreateAdministratorAsync(term, ct);

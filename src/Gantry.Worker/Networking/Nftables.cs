@@ -110,7 +110,7 @@ internal static partial class Nftables
         var context = Open();
         try
         {
-            // The context has opened its socket, so that is among them.
+            // libnftables has opened its netlink socket by now, so the list of descriptors includes it.
             if (ListDescriptors().Any(descriptor => descriptor >= descriptorLimit))
                 return null;
 

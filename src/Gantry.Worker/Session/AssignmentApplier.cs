@@ -1,3 +1,4 @@
+using Gantry.Worker.Volumes;
 using Gantry.Model.Ingress;
 using Gantry.Wire;
 using Gantry.Worker.Docker;
@@ -11,7 +12,7 @@ namespace Gantry.Worker.Session;
 
 /// <summary>Hands each part of the manager's assignments to the part of the worker that carries it out.</summary>
 internal sealed class AssignmentApplier(
-    TaskRunnerContext context,
+    NodeNetworkProvisioner networks, NodeVolumeProvisioner volumes,
     NodeTaskReconciler tasks,
     ServiceDiscoveryReconciler discovery,
     MeshReconciler mesh,
@@ -34,9 +35,9 @@ internal sealed class AssignmentApplier(
     {
         // Apply networks and other requirements before the tasks that need them.
         if (assignments.Networks is { } networks)
-            context.Networks.Assign(networks);
+            networks.Assign(networks);
         if (assignments.Volumes is { } volumes)
-            context.Volumes.Assign(volumes);
+            volumes.Assign(volumes);
         images.SetRetainedImages(assignments.ImagesToKeep, assignments.SpareImages);
         volumeRemover.Assign(assignments.VolumesToRemove);
         if (assignments.Ingress is { } routed)

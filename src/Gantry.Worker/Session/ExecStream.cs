@@ -1,3 +1,4 @@
+using Gantry.Worker.Volumes;
 using System.Text;
 using System.Text.Json;
 using Gantry.Model.Api;
@@ -13,7 +14,7 @@ namespace Gantry.Worker.Session;
 /// Runs a command in a running container over a stream: stdin frames in, stdout and stderr frames out, then the exit
 /// code.
 /// </summary>
-internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler tasks, TimeProvider time)
+internal sealed class ExecStream(IEngine engine, VolumeArchiver archiver, NodeTaskReconciler tasks, TimeProvider time)
 {
     // A shell's exit codes for a command that cannot be started, and for one that does not exist.
     private const int CannotInvoke = 126;
@@ -97,7 +98,7 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
         CancellationToken ct
     )
     {
-        await using var session = await context.Engine.Execs.AttachAsync(container, runner.Wanted.Container.Tty, ct);
+        await using var session = await engine.Execs.AttachAsync(container, runner.Wanted.Container.Tty, ct);
         if (!runner.TryRelease())
         {
             await SendControlMessageAsync(
@@ -115,7 +116,7 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
             // The engine refuses to resize a container that it has not started yet.
             while (runner.Container is { Phase: ContainerPhase.Created })
                 await Task.Delay(StartPollInterval, time, token);
-            await context.Engine.Execs.ResizeAttachedAsync(container, columns, rows, token);
+            await engine.Execs.ResizeAttachedAsync(container, columns, rows, token);
         });
         await RelayAsync(process, stream, RelayOutputAsync, ct);
 
@@ -133,7 +134,7 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
             catch when (request.Stdin)
             {
                 var grace = runner.Wanted.Container.EffectiveStopGracePeriod;
-                await context.Engine.Containers.StopAsync(container, grace, CancellationToken.None);
+                await engine.Containers.StopAsync(container, grace, CancellationToken.None);
                 throw;
             }
             finally
@@ -157,17 +158,17 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
 
     private async Task ExecAsync(string container, ExecRequest request, Stream stream, CancellationToken ct)
     {
-        var exec = await context.VolumeContents.Pauser.CreateExecAsync(container, ToEngineRequest(request), ct);
+        var exec = await archiver.Pauser.CreateExecAsync(container, ToEngineRequest(request), ct);
         if (request.Detach)
         {
-            await context.Engine.Execs.StartDetachedAsync(exec, request.Tty, ct);
+            await engine.Execs.StartDetachedAsync(exec, request.Tty, ct);
             await SendControlMessageAsync(stream, new ExecControlMessage(ExitCode: 0), ct);
             return;
         }
 
-        await using var session = await context.Engine.Execs.StartAsync(exec, request.Tty, ct);
+        await using var session = await engine.Execs.StartAsync(exec, request.Tty, ct);
         var process = new ProcessLink(session, request, (columns, rows, token) =>
-            context.Engine.Execs.ResizeAsync(exec, columns, rows, token)
+            engine.Execs.ResizeAsync(exec, columns, rows, token)
         );
         await RelayAsync(
             process,
@@ -186,7 +187,7 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
                 return rejection.Length > 0
                     ? ToErrorMessage(rejection)
                     : new ExecControlMessage(
-                        ExitCode: (await context.Engine.Execs.InspectAsync(exec, token)).ExitCode ?? CannotInvoke
+                        ExitCode: (await engine.Execs.InspectAsync(exec, token)).ExitCode ?? CannotInvoke
                     );
             },
             ct

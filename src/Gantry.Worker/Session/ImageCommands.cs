@@ -11,7 +11,7 @@ using static Gantry.Wire.NodeCommand;
 namespace Gantry.Worker.Session;
 
 /// <summary>The manager's commands about images and registries.</summary>
-internal sealed class ImageCommands(TaskRunnerContext context, ImageGarbageCollector collector)
+internal sealed class ImageCommands(IEngine engine, NodeImagePuller puller, ImageGarbageCollector collector)
 {
     /// <summary>A proxy in front of a registry may respond with a whole page.</summary>
     private const int MaxReasonLength = 500;
@@ -24,14 +24,14 @@ internal sealed class ImageCommands(TaskRunnerContext context, ImageGarbageColle
         table.Add<PruneImages, IReadOnlyList<PrunedImage>>(
             (prune, call) => collector.PruneAsync(prune.IsDryRun, call.Aborted)
         );
-        table.AddStream<SendImage>((send, stream, ct) => context.Images.Transfers.SendAsync(send.Image, stream, ct));
+        table.AddStream<SendImage>((send, stream, ct) => puller.Transfers.SendAsync(send.Image, stream, ct));
         table.AddStream<ReceiveImage>(
-            (receive, stream, ct) => context.Images.Transfers.ReceiveAsync(receive, stream, ct)
+            (receive, stream, ct) => puller.Transfers.ReceiveAsync(receive, stream, ct)
         );
     }
 
     private async Task PrepareAsync(AssignedTask task, CancellationToken ct) =>
-        await context.Images.EnsureAsync(
+        await puller.EnsureAsync(
             task.Image,
             task.Container,
             progress: _ => { },
@@ -44,7 +44,7 @@ internal sealed class ImageCommands(TaskRunnerContext context, ImageGarbageColle
     {
         try
         {
-            await context.Engine.CheckLoginAsync(EngineRegistryAuth.FromLogin(login), ct);
+            await engine.CheckLoginAsync(EngineRegistryAuth.FromLogin(login), ct);
         }
         catch (EngineException ex)
         {
@@ -57,7 +57,7 @@ internal sealed class ImageCommands(TaskRunnerContext context, ImageGarbageColle
         try
         {
             var auth = command.Login is { } login ? EngineRegistryAuth.FromLogin(login) : null;
-            return (await context.Engine.Images.InspectInRegistryAsync(command.Image, auth, ct)).Descriptor.Digest;
+            return (await engine.Images.InspectInRegistryAsync(command.Image, auth, ct)).Descriptor.Digest;
         }
         catch (EngineException ex)
         {

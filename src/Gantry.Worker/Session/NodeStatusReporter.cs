@@ -1,3 +1,4 @@
+using Gantry.Worker.Volumes;
 using Gantry.Model.Nodes;
 using Gantry.Model.Threading;
 using Gantry.Wire;
@@ -14,7 +15,7 @@ namespace Gantry.Worker.Session;
 internal sealed class NodeStatusReporter(
     IManagerClient managerClient,
     WorkerIdentity identity,
-    TaskRunnerContext context,
+    IEngine engine, NodeNetworkProvisioner networks, NodeVolumeProvisioner volumes,
     ServiceDiscoveryReconciler discovery,
     MeshReconciler mesh,
     IngressProcessSupervisor ingress,
@@ -65,8 +66,8 @@ internal sealed class NodeStatusReporter(
             var (held, engine, network, volume, image) = (
                 discovery.HeldChange,
                 statusCollector.EngineTurn,
-                context.Networks.NextCreation,
-                context.Volumes.NextCreation,
+                networks.NextCreation,
+                volumes.NextCreation,
                 statusCollector.Images.Next
             );
             var report = await BuildReportAsync(ct);
@@ -110,7 +111,7 @@ internal sealed class NodeStatusReporter(
         {
             try
             {
-                await foreach (var _ in context.Engine.WatchEventsAsync(filter, since: null, ct))
+                await foreach (var _ in engine.WatchEventsAsync(filter, since: null, ct))
                     RecordActivity();
             }
             catch (EngineException)

@@ -12,7 +12,7 @@ namespace Gantry.Worker.Session;
 
 /// <summary>Streams logs as JSON lines: from the engine while a container exists, and from its kept log afterwards.</summary>
 internal sealed class TaskLogStream(
-    TaskRunnerContext context,
+    IEngine engine, WorkerIdentity self,
     NodeTaskReconciler tasks,
     KeptLogStore kept,
     TimeProvider time
@@ -47,7 +47,7 @@ internal sealed class TaskLogStream(
                 // The container was removed after the manager had chosen what to read.
             }
 
-            foreach (var line in new KeptLogReader(kept, context.Self.Name, rest).Read(ListKept(), token))
+            foreach (var line in new KeptLogReader(kept, self.Name, rest).Read(ListKept(), token))
                 await write(line);
 
             ValueTask WriteAsync(LogLine line)
@@ -93,7 +93,7 @@ internal sealed class TaskLogStream(
         CancellationToken ct
     )
     {
-        var container = await context.Engine.Containers.InspectAsync(
+        var container = await engine.Containers.InspectAsync(
             runner.Container?.Id ?? runner.Wanted.ContainerName,
             ct
         );
@@ -128,7 +128,7 @@ internal sealed class TaskLogStream(
         var tail = new Queue<LogLine>();
         try
         {
-            await new EngineLogReader(context.Engine, container, name, time, AddAsync).ReadAsync(
+            await new EngineLogReader(engine, container, name, time, AddAsync).ReadAsync(
                 buffersTail ? options with { Tail = null } : options,
                 ct
             );
@@ -184,7 +184,7 @@ internal sealed class TaskLogStream(
         catch (TimeoutException)
         {
             await ReportAsync(
-                $"The search on node {context.Self.Name} ran out of time. Narrow it with --since and --until, or raise --grep-timeout."
+                $"The search on node {self.Name} ran out of time. Narrow it with --since and --until, or raise --grep-timeout."
             );
         }
         catch (Exception ex) when (ex is EngineException or IOException or UnauthorizedAccessException)

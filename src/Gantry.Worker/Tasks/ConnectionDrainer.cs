@@ -1,3 +1,4 @@
+using Gantry.Worker.Networking;
 using Gantry.Wire;
 using Gantry.Worker.Docker.Mapping;
 
@@ -7,7 +8,7 @@ namespace Gantry.Worker.Tasks;
 /// Drains a container before it gets the stop signal: stops new connections, then waits for open ones to close or for a
 /// timeout. A container without connections is not delayed.
 /// </summary>
-internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider time)
+internal sealed class ConnectionDrainer(IHostNetwork network, PublishedBackendAddresses published, TimeProvider time)
 {
     /// <summary>
     /// Clients that resolved the container's name just before it was withdrawn still connect in this time, and on a
@@ -40,7 +41,7 @@ internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider 
         )
             await WaitAsync(since, ct);
         if (!await IsIdleAsync(desired, container, ct))
-            context.HostNetwork.ForgetEndedConnections(container.Addresses);
+            network.ForgetEndedConnections(container.Addresses);
     }
 
     /// <returns>False if the timeout was reached.</returns>
@@ -59,7 +60,7 @@ internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider 
             // Check twice. Reading thousands of closed connections is slow, and can miss a connection that opens
             // meanwhile.
             var now = time.GetTimestamp();
-            if (ReceivesTraffic(desired(), container) || context.HostNetwork.CountConnections(container.Pid) > 0)
+            if (ReceivesTraffic(desired(), container) || network.CountConnections(container.Pid) > 0)
                 idleSince = null;
             else if (
                 idleSince is { } first
@@ -79,11 +80,11 @@ internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider 
         Task.Delay(time.GetElapsedTime(since) < 2 * LateClientGracePeriod ? MinInterval : MaxInterval, time, ct);
 
     private bool ReceivesTraffic(AssignedTask task, ObservedTaskContainer container) =>
-        task.IsAnnounced || context.Published.Contains(container.Addresses) == true;
+        task.IsAnnounced || published.Contains(container.Addresses) == true;
 
     // Check the kernel's flows before the sockets. A client whose handshake completes during the first check is then
     // found by the second.
     private bool IsStillIdle(ObservedTaskContainer container) =>
-        !context.HostNetwork.ForgetEndedConnections(container.Addresses)
-        && context.HostNetwork.CountConnections(container.Pid) == 0;
+        !network.ForgetEndedConnections(container.Addresses)
+        && network.CountConnections(container.Pid) == 0;
 }

@@ -1,3 +1,5 @@
+using Gantry.Worker.Volumes;
+using Gantry.Worker.Networking;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
 using Gantry.Wire;
@@ -16,7 +18,7 @@ internal sealed partial class ContainerStateRecorder(
     TaskContainer container,
     TaskStatusReporter status,
     LocalRestarter restarter,
-    TaskRunnerContext context,
+    HostFolderInspector hostFolders, PublishedBackendAddresses published,
     Action<TaskId> onStarted,
     ILogger log
 )
@@ -38,7 +40,7 @@ internal sealed partial class ContainerStateRecorder(
         Run.NeedsPostStart = false;
         if (NeedsLastOutput(report))
             Run.LastOutput = await container.ReadLastOutputAsync(ct);
-        status.Current = await context.HostFolders.DescribeAsync(
+        status.Current = await hostFolders.DescribeAsync(
             status.Current,
             Assignment.Container,
             container.Observed,
@@ -119,7 +121,7 @@ internal sealed partial class ContainerStateRecorder(
             Health = ResolveHealth(probed.Health, observed),
             IsHealthProvisional = Run.Health.IsProvisional,
             HealthOutput = probed.Output ?? next.HealthOutput,
-            IsPublished = context.Published.Contains(observed.Addresses) ?? Assignment.Observed == TaskState.Running,
+            IsPublished = published.Contains(observed.Addresses) ?? Assignment.Observed == TaskState.Running,
         };
     }
 

@@ -10,9 +10,9 @@ namespace Gantry.Worker.Tasks;
 /// Runs the commands of <c>post_start</c> and <c>pre_stop</c> in a task's container, one after the other. After a crash
 /// of the worker they may run again.
 /// </summary>
-internal sealed class LifecycleHookRunner(TaskRunnerContext context, TimeProvider time)
+internal sealed class LifecycleHookRunner(IEngine engine, TimeProvider time)
 {
-    private readonly CommandProbe _commands = new(context.Engine, time);
+    private readonly CommandProbe _commands = new(engine, time);
 
     /// <summary>Runs the commands until one fails.</summary>
     /// <returns>A description of the failure; null if all hooks succeeded.</returns>

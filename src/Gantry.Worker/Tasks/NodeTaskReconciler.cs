@@ -41,7 +41,7 @@ internal sealed partial class NodeTaskReconciler(
 
     private readonly Dictionary<TaskId, AssignedTask> _desired = [];
     private readonly Dictionary<TaskId, RunningTask> _runners = [];
-    private readonly OrphanContainerRemover _orphans = new(context, log);
+    private readonly OrphanContainerRemover _orphans = new(context.Engine, context.LogSaver, log);
     private bool _hasFullSet;
     private bool _isRestored;
     private volatile bool _isQuiet;

@@ -1,3 +1,4 @@
+using Gantry.Worker.ContainerLogs;
 using Gantry.Model.Ids;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
@@ -9,7 +10,7 @@ namespace Gantry.Worker.Tasks;
 /// Removes containers whose task is unknown. Runs in the background, because a process may use its whole grace period
 /// to stop. Used by one loop only.
 /// </summary>
-internal sealed partial class OrphanContainerRemover(TaskRunnerContext context, ILogger log)
+internal sealed partial class OrphanContainerRemover(IEngine engine, ContainerLogSaver logSaver, ILogger log)
 {
     /// <summary>The engine's default grace period for containers without one.</summary>
     private static readonly TimeSpan EngineGrace = TimeSpan.FromSeconds(10);
@@ -49,9 +50,9 @@ internal sealed partial class OrphanContainerRemover(TaskRunnerContext context, 
     {
         try
         {
-            await StopAsync(context.Engine, container, ct);
-            await context.LogSaver.SaveAsync(container, null, ct);
-            await context.Engine.Containers.RemoveAsync(container, force: true, volumes: true, ct);
+            await StopAsync(engine, container, ct);
+            await logSaver.SaveAsync(container, null, ct);
+            await engine.Containers.RemoveAsync(container, force: true, volumes: true, ct);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {

@@ -1,3 +1,4 @@
+using Gantry.Worker.Networking;
 using Gantry.Model.Tasks;
 using Gantry.Wire;
 using Gantry.Worker.Docker.Mapping;
@@ -5,7 +6,7 @@ using Gantry.Worker.Docker.Mapping;
 namespace Gantry.Worker.Tasks;
 
 /// <summary>Finds out when a task first listens on its main port, and on those of its routes. It opens no connection. Owned by the task's runner.</summary>
-internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider time)
+internal sealed class RoutePortMonitor(IHostNetwork network, TimeProvider time)
 {
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(10);
@@ -66,7 +67,7 @@ internal sealed class RoutePortMonitor(TaskRunnerContext context, TimeProvider t
     private TaskPorts? Read(AssignedTask task, ObservedTaskContainer container, HashSet<int> wanted)
     {
         var found = HostKernelRuntimes.Contains(task.Container.Runtime)
-            ? context.HostNetwork.ReadPorts(container.Pid, wanted)
+            ? network.ReadPorts(container.Pid, wanted)
             : new TaskPorts { Listening = [.. wanted] };
         if (found is null)
             return null;

@@ -14,10 +14,10 @@ internal sealed class TaskContainer(
     TimeProvider time
 )
 {
-    private readonly LifecycleHookRunner _hooks = new(context, time);
+    private readonly LifecycleHookRunner _hooks = new(context.Engine, time);
     private volatile ContainerRun _run = new(
         new TaskHealthMonitor(context.Probes, time, isAdopted: adopted is { Phase: ContainerPhase.Running }),
-        new RoutePortMonitor(context, time),
+        new RoutePortMonitor(context.HostNetwork, time),
         context.Processes
     );
     private volatile bool _isStale = adopted is not null && adopted.Phase != ContainerPhase.Created;
@@ -108,7 +108,7 @@ internal sealed class TaskContainer(
     public void RecordRestart(bool answeredHttp)
     {
         var health = new TaskHealthMonitor(context.Probes, time, isAdopted: false) { HasStarted = answeredHttp };
-        var ports = new RoutePortMonitor(context, time);
+        var ports = new RoutePortMonitor(context.HostNetwork, time);
         _run = new ContainerRun(health, ports, context.Processes) { NeedsPostStart = true };
     }
 

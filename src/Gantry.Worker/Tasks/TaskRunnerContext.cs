@@ -30,7 +30,7 @@ internal sealed record TaskRunnerContext(
     TaskStatusOutbox Outbox,
     ConcurrencyGate Turns,
     WorkerIdentity Self
-)
+) : INodeStorage
 {
     public required TaskSecretFiles Files { get; init; }
 

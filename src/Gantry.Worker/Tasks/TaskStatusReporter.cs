@@ -8,7 +8,7 @@ internal sealed class TaskStatusReporter(
     TaskRunnerInbox inbox,
     TaskContainer container,
     LocalRestarter restarter,
-    TaskRunnerContext context,
+    TaskSecretFiles files, TaskStatusOutbox outbox, TaskRunnerSet runners,
     TimeProvider time
 )
 {
@@ -97,11 +97,11 @@ internal sealed class TaskStatusReporter(
         if (status.State.IsTerminal())
         {
             restarter.DeleteSaved();
-            context.Files.Remove(id);
+            files.Remove(id);
         }
 
-        context.Outbox.Put(new ReportedTaskStatus(id, status), isUrgent);
+        outbox.Put(new ReportedTaskStatus(id, status), isUrgent);
         if (status.LocalRestarts is not null && !status.HasExited)
-            context.Runners.WakeFollowers(id);
+            runners.WakeFollowers(id);
     }
 }

@@ -243,8 +243,7 @@ internal sealed class LinkRig : IAsyncDisposable
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        builder
-            .Services.AddManager(_options)
+        HealthyMachine.AddTo(builder.Services).AddManager(_options)
             .AddSingleton(_ => new TelemetryExporter("1.2.3", "n1", otlpEndpoint: null, TimeProvider.System))
             .AddHostedService(provider => provider.GetRequiredService<TaskStatusInbox>());
         var presented = new ServerCertificateProvider(Authority, ["localhost"], [IPAddress.Loopback], shownTime);

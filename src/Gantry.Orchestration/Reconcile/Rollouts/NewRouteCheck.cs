@@ -67,7 +67,7 @@ internal static class NewRouteCheck
         var reports = tasks.Select(task => task.Observed.Ports).OfType<TaskPorts>().ToList();
         if (tasks.Count > 0 && reports.Count == 0)
         {
-            // An older worker never reports ports.
+            // A worker that cannot read the sockets of a container reports no ports, which must not fail its release.
             var since = tasks.Select(task => task.InServiceSince).Append(change.At).Max()!.Value;
             if (context.HasPassed(service.Id, service.Stack, since + TaskStabilityCheck.PublishTimeout))
                 return [];

@@ -1,10 +1,9 @@
 using Gantry.Model.Services;
-using Gantry.Worker.Tasks;
 
 namespace Gantry.Worker.Volumes.Backups;
 
 /// <summary>Finds the files behind the names in a backup: those of volumes, and the paths of host folders.</summary>
-internal sealed class BackupFolderFinder(TaskRunnerContext context, string workFolder)
+internal sealed class BackupFolderFinder(INodeStorage storage, string workFolder)
 {
     /// <returns>One for each name: null if only Docker can read its files.</returns>
     /// <inheritdoc cref="NodeVolumeProvisioner.GetCurrentAsync" path="/exception"/>
@@ -15,7 +14,7 @@ internal sealed class BackupFolderFinder(TaskRunnerContext context, string workF
     {
         if (HostPaths.IsPath(name))
             return ForHostFolder(name, name);
-        var volume = await context.Volumes.GetCurrentAsync(name, ct);
+        var volume = await storage.Volumes.GetCurrentAsync(name, ct);
         return VolumeFolder.FindBoundPath(volume) is { } path
             ? ForHostFolder(name, path)
             : VolumeFolder.FindPlain(volume);
@@ -23,7 +22,7 @@ internal sealed class BackupFolderFinder(TaskRunnerContext context, string workF
 
     private VolumeFolder ForHostFolder(string name, string path)
     {
-        var folder = VolumeFolder.ForHostFolder(name, context.HostFolders.GetPath(path), workFolder);
+        var folder = VolumeFolder.ForHostFolder(name, storage.HostFolders.GetPath(path), workFolder);
         if (!Directory.Exists(folder.DataPath))
             throw new IOException($"Host folder {path} does not exist.");
         Directory.CreateDirectory(

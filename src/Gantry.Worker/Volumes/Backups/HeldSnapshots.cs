@@ -1,18 +1,17 @@
 using System.Collections.Concurrent;
 using Gantry.Model.NodeOperations;
 using Gantry.Wire;
-using Gantry.Worker.Tasks;
 
 namespace Gantry.Worker.Volumes.Backups;
 
 /// <summary>Runs <see cref="NodeCommand.HoldSnapshot"/>: this node's part in the snapshot of a stack. See decision 0072.</summary>
-internal sealed class HeldSnapshots(TaskRunnerContext context, string workFolder, TimeProvider time)
+internal sealed class HeldSnapshots(INodeStorage storage, string workFolder, TimeProvider time)
 {
     private readonly ConcurrentDictionary<int, Held> _held = new();
 
     public async Task HoldAsync(NodeCommand.HoldSnapshot command, Stream stream, CancellationToken ct)
     {
-        var problem = await context.Volumes.Transfers.TryRunAsync(command.Names, () =>
+        var problem = await storage.Volumes.Transfers.TryRunAsync(command.Names, () =>
             RunStepsAsync(command, stream, ct)
         );
         do await stream.WriteMessageAsync(new VolumeOperationResult(problem), ct);
@@ -46,8 +45,8 @@ internal sealed class HeldSnapshots(TaskRunnerContext context, string workFolder
 
     private async Task RunStepsAsync(NodeCommand.HoldSnapshot command, Stream stream, CancellationToken ct)
     {
-        var found = await new BackupFolderFinder(context, workFolder).FindAsync(command.Names, ct);
-        using var copies = new VolumeSnapshotSet(context.VolumeContents.Pauser, context.ClusterId, time)
+        var found = await new BackupFolderFinder(storage, workFolder).FindAsync(command.Names, ct);
+        using var copies = new VolumeSnapshotSet(storage.VolumeContents.Pauser, storage.ClusterId, time)
         {
             Parents = command.Parents,
         };
@@ -82,7 +81,7 @@ internal sealed class HeldSnapshots(TaskRunnerContext context, string workFolder
         var areAllPaused = false;
         try
         {
-            await context.VolumeContents.Pauser.RunAsync(
+            await storage.VolumeContents.Pauser.RunAsync(
                 command.Names,
                 command.MaxPause,
                 pause => Task.WhenAll(WaitForOthersAsync(), copies.CompleteAsync(pause)),

@@ -1,7 +1,6 @@
 using Gantry.Host.Files;
 using Gantry.Host.Restic;
 using Gantry.Model.Volumes;
-using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.Volumes.Backups;
@@ -9,7 +8,7 @@ namespace Gantry.Worker.Volumes.Backups;
 /// <summary>Puts restored files in the place of a host folder. Those that it had are kept beside it.</summary>
 /// <param name="name">The path on the node.</param>
 /// <param name="snapshot">The ID of the snapshot that it gets.</param>
-internal sealed class HostFolderInstaller(string name, string snapshot, TaskRunnerContext context, TimeProvider time)
+internal sealed class HostFolderInstaller(string name, string snapshot, INodeStorage storage, TimeProvider time)
     : IDisposable
 {
     private string _target = "";
@@ -24,8 +23,8 @@ internal sealed class HostFolderInstaller(string name, string snapshot, TaskRunn
     /// <exception cref="InvalidDataException">A container uses the host folder.</exception>
     public async Task<string?> PrepareAsync(CancellationToken ct)
     {
-        await context.Volumes.ThrowIfUsedAsync(name, allowsTasks: false, ct);
-        var path = context.HostFolders.GetPath(name).TrimEnd('/');
+        await storage.Volumes.ThrowIfUsedAsync(name, allowsTasks: false, ct);
+        var path = storage.HostFolders.GetPath(name).TrimEnd('/');
         _target = VolumeFolder.Locate(UnixFileSystem.GetRealPath(path) ?? path);
 
         if (Directory.Exists(RestFolder))
@@ -48,7 +47,7 @@ internal sealed class HostFolderInstaller(string name, string snapshot, TaskRunn
     /// <inheritdoc cref="PrepareAsync" path="/exception"/>
     public async Task<string?> InstallAsync()
     {
-        await context.Volumes.ThrowIfUsedAsync(name, allowsTasks: false, CancellationToken.None);
+        await storage.Volumes.ThrowIfUsedAsync(name, allowsTasks: false, CancellationToken.None);
         var data = Path.Combine(_staging!, ResticClient.DataFolder);
         var note = IsFilledInPlace ? MoveEntries(data) : Replace(data);
         using var installed = FolderHandle.Open(_target);

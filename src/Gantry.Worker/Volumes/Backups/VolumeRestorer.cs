@@ -5,22 +5,21 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 using Gantry.Wire;
-using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.Volumes.Backups;
 
 /// <summary>Runs one <see cref="NodeCommand.RestoreVolumes"/>. No volume is created or changed before all data is here.</summary>
 internal sealed class VolumeRestorer(
-    TaskRunnerContext context,
+    INodeStorage storage,
     NodeCommand.RestoreVolumes command,
     ResticClient restic,
     TimeProvider time
 )
 {
-    private readonly NodeVolumeProvisioner _volumes = context.Volumes;
-    private readonly StaleCopyPreserver _preserver = new(context.Volumes, time);
-    private readonly VolumeInstaller _installer = new(context.Volumes, context.VolumeContents, time);
+    private readonly NodeVolumeProvisioner _volumes = storage.Volumes;
+    private readonly StaleCopyPreserver _preserver = new(storage.Volumes, time);
+    private readonly VolumeInstaller _installer = new(storage.Volumes, storage.VolumeContents, time);
     private readonly List<string?> _notes = [];
 
     /// <returns>Notes for the user.</returns>
@@ -29,7 +28,7 @@ internal sealed class VolumeRestorer(
         {
             var parts = command.Specs.Zip(command.Snapshots).ToLookup(part => HostPaths.IsPath(part.First.Name));
             var folders = parts[true]
-                .Select(part => new HostFolderInstaller(part.First.Name, part.Second, context, time))
+                .Select(part => new HostFolderInstaller(part.First.Name, part.Second, storage, time))
                 .ToList();
             try
             {
@@ -58,7 +57,7 @@ internal sealed class VolumeRestorer(
 
     private async Task RestoreVolumesAsync(List<VolumeSpec> specs, IEnumerable<string> snapshots, CancellationToken ct)
     {
-        var staging = new StagingVolume(context.Engine, _volumes, specs[0].Name);
+        var staging = new StagingVolume(storage.Engine, _volumes, specs[0].Name);
         try
         {
             using var folder = new ScratchFolder(

@@ -4,36 +4,35 @@ using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Nodes;
 using Gantry.Wire;
-using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.Volumes.Backups;
 
 /// <summary>Runs one <see cref="NodeCommand.BackUpVolumes"/>. See decision 0061.</summary>
 internal sealed class VolumeUploader(
-    TaskRunnerContext context,
+    INodeStorage storage,
     NodeCommand.BackUpVolumes command,
     ResticClient restic,
     HeldSnapshots snapshots,
     TimeProvider time
 )
 {
-    private ContainerPauser Pauser => context.VolumeContents.Pauser;
+    private ContainerPauser Pauser => storage.VolumeContents.Pauser;
 
     /// <summary>A snapshot holds the locks of its volumes itself.</summary>
     private IReadOnlyList<string> LockedNames => command.Snapshot is null ? command.Names : [];
 
     /// <returns>A warning about the pause; null if there is none.</returns>
-    public Task<string?> RunAsync(CancellationToken ct) => context.Volumes.Transfers.RunAsync(LockedNames, async () =>
+    public Task<string?> RunAsync(CancellationToken ct) => storage.Volumes.Transfers.RunAsync(LockedNames, async () =>
         {
             if (command.Dump is { } dump)
             {
                 using var folder = new ScratchFolder(restic.WorkFolder);
-                await new DumpWriter(context.Engine, Pauser).WriteAsync(dump, folder.DataPath, ct);
+                await new DumpWriter(storage.Engine, Pauser).WriteAsync(dump, folder.DataPath, ct);
                 await UploadAsync(restic, dump.Name, SnapshotTag.Dump, new Source(folder.Path), ct);
             }
 
-            var found = await new BackupFolderFinder(context, restic.WorkFolder).FindAsync(command.Names, ct);
+            var found = await new BackupFolderFinder(storage, restic.WorkFolder).FindAsync(command.Names, ct);
             VolumeFolder[] plain = [.. found.OfType<VolumeFolder>()];
             await ThrowIfTooLargeAsync(plain, ct);
             if (command.Snapshot is { } id)
@@ -77,7 +76,7 @@ internal sealed class VolumeUploader(
         )
             return null;
 
-        using var copies = new VolumeSnapshotSet(Pauser, context.ClusterId, time) { Parents = command.Parents };
+        using var copies = new VolumeSnapshotSet(Pauser, storage.ClusterId, time) { Parents = command.Parents };
         if (await copies.TryCreateAsync(command.Names, found, command.MaxPause, ct) is not { } obstacle)
         {
             foreach (var copy in copies.Snapshots)
@@ -280,8 +279,8 @@ internal sealed class VolumeUploader(
                 using var original = found[index]?.OpenData();
                 await (
                     original is null
-                        ? context.VolumeContents.ReadAsync(
-                            await context.Volumes.GetCurrentAsync(name, token),
+                        ? storage.VolumeContents.ReadAsync(
+                            await storage.Volumes.GetCurrentAsync(name, token),
                             ExtractAsync,
                             token
                         )

@@ -264,8 +264,7 @@ internal sealed class ApiRig : IAsyncDisposable
             Blobs = Blobs,
             ReservedPorts = [new ServerListeningPort(4000, "tcp", null, "the control API")],
         };
-        builder
-            .Services.AddManager(options)
+        HealthyMachine.AddTo(builder.Services).AddManager(options)
             .AddHostedService(provider => provider.GetRequiredService<TaskStatusInbox>())
             .AddSingleton(
                 ScriptedWorker.CreateClient(

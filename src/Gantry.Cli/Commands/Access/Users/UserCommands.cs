@@ -300,7 +300,7 @@ internal static class UserCommands
         new Command("rm", description)
             .With(names, shared.Common.DryRun)
             .WithAction(shared, (context, ct) =>
-                PerObjectCommandRunner.DeleteAsync(
+                PerObjectCommandRunner.ChangeEachAsync(
                     context,
                     route,
                     context.Get(names),

@@ -119,7 +119,7 @@ internal static class CertificateCommands
         return new Command("rm", "Remove one or more unused certificates")
             .With(names, shared.Common.DryRun)
             .WithAction(shared, (context, ct) =>
-                PerObjectCommandRunner.DeleteAsync(
+                PerObjectCommandRunner.ChangeEachAsync(
                     context,
                     IngressApi.RemoveCertificate,
                     context.Get(names),

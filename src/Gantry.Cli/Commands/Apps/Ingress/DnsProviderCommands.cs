@@ -90,7 +90,7 @@ internal static class DnsProviderCommands
         return new Command("rm", "Stop using the DNS challenge for one or more domains, and delete the credentials")
             .With(domains, shared.Common.DryRun)
             .WithAction(shared, (context, ct) =>
-                PerObjectCommandRunner.DeleteAsync(
+                PerObjectCommandRunner.ChangeEachAsync(
                     context,
                     IngressApi.RemoveDnsProvider,
                     context.Get(domains),

@@ -140,7 +140,7 @@ internal static class SecretCommands
             .WithAction(shared, async (context, ct) =>
             {
                 var target = await SecretNames.ResolveAsync(context, kind, context.Get(names), isChange: true, ct);
-                return await PerObjectCommandRunner.DeleteAsync(
+                return await PerObjectCommandRunner.ChangeEachAsync(
                     context,
                     SecretApi.Remove(kind),
                     target.Names,

@@ -85,15 +85,7 @@ internal sealed class DeployRequestBuilder(
             _overrideAnswer = true;
         }
 
-        if (!isDryRun)
-            (
-                Target
-                ?? (
-                    Files is null && gathered.StackName is { } name
-                        ? new ProjectTarget(context, name, Project: null)
-                        : null
-                )
-            )?.Announce(gathered.Bundle.ComposeFiles.Select(file => file.Path));
+        if (!isDryRun) FindTarget(gathered)?.Announce(gathered.Bundle.ComposeFiles.Select(file => file.Path));
         return await CompleteAsync(await BuildAsync(gathered, skipped: [], isDryRun, ct), isDryRun, ct);
     }
 
@@ -250,7 +242,13 @@ internal sealed class DeployRequestBuilder(
     public async Task<GatheredComposeBundle> GatherOfflineAsync(CancellationToken ct) =>
         PrintNotes(await new LocalProject(context.Environment, Source).GatherAsync(ct));
 
-    private ProjectSource Shorten(ProjectSource source) =>
+    private ProjectTarget? FindTarget(GatheredComposeBundle gathered)
+{
+if (Target is not null) return Target;
+return Files is null && gathered.StackName is { } name ? new ProjectTarget(context, name, Project: null) : null;
+}
+
+private ProjectSource Shorten(ProjectSource source) =>
         source.Tree is { } tree && TreePatch.Create(tree, _inputs?.Trees ?? []) is { } patch
             ? source with
             {

@@ -101,7 +101,7 @@ internal static class JoinTokenCommands
         ).With(tokens, shared.Common.DryRun);
         command.Aliases.Add("rm");
         return command.WithAction(shared, (context, ct) =>
-            PerObjectCommandRunner.DeleteAsync(
+            PerObjectCommandRunner.ChangeEachAsync(
                 context,
                 NodeApi.RevokeJoinToken,
                 context.Get(tokens),

@@ -80,7 +80,7 @@ internal static class RegistryCommands
         );
         command.Aliases.Add("logout");
         return command.WithAction(shared, (context, ct) =>
-            PerObjectCommandRunner.DeleteAsync(
+            PerObjectCommandRunner.ChangeEachAsync(
                 context,
                 RegistryLoginApi.Remove,
                 context.Get(hosts),

@@ -70,7 +70,7 @@ internal static class SourceCommands
         return new Command(name, description)
             .With(stacks, shared.Common.DryRun)
             .WithAction(shared, (context, ct) =>
-                PerObjectCommandRunner.DeleteAsync(
+                PerObjectCommandRunner.ChangeEachAsync(
                     context,
                     route,
                     context.Get(stacks),

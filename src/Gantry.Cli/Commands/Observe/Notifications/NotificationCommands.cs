@@ -112,7 +112,7 @@ internal static class NotificationCommands
         return new Command("rm", "Remove one or more channels, with the messages that they have not received")
             .With(names, shared.Common.DryRun)
             .WithAction(shared, (context, ct) =>
-                PerObjectCommandRunner.DeleteAsync(
+                PerObjectCommandRunner.ChangeEachAsync(
                     context,
                     NotificationApi.RemoveChannel,
                     context.Get(names),

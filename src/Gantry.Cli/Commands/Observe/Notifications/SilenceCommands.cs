@@ -56,7 +56,7 @@ internal static class SilenceCommands
         return new Command("rm", "End one or more silences")
             .With(subjects, shared.Common.DryRun)
             .WithAction(shared, (context, ct) =>
-                PerObjectCommandRunner.DeleteAsync(
+                PerObjectCommandRunner.ChangeEachAsync(
                     context,
                     NotificationApi.RemoveSilence,
                     context.Get(subjects),

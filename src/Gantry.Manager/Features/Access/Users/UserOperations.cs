@@ -281,7 +281,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         CredentialRules.RemoveEnded(tx);
     }
 
-    // The command line that sets a new password knows it.
+    // A user who changes their password from the command line stays logged in there.
     private static void KeepOwnLogin(Transaction tx, User user, Caller caller)
     {
         var own = caller.Credential is { } id ? tx.State.Find(id) : null;

@@ -15,7 +15,7 @@ internal sealed class ManagerHealthTracker(
     StateStore store,
     ServerRuntimeStatus server,
     TimeProvider time,
-    LocalManager local
+    LocalManager local, IManagerMachine machine
 )
 {
     private const int SilentElectionTimeouts = 4;
@@ -52,14 +52,14 @@ internal sealed class ManagerHealthTracker(
         _pings[member.NodeId] = (ping, time.GetTimestamp());
         TrackProblem(member.NodeId, FindProblem(member, ping));
         if (server.NodeId() is { } self)
-            TrackProblem(self, local.GetEtcdStatus().Problem);
+            TrackProblem(self, local.Quorum.EtcdStatus.Problem);
     }
 
     /// <returns>Null if the manager has not been in contact lately.</returns>
     public ManagerPing? FindPing(NodeId node)
     {
         if (node == server.NodeId())
-            return new ManagerPing("", server.Version, local.GetEtcdStatus())
+            return new ManagerPing("", server.Version, local.Quorum.EtcdStatus)
             {
                 Address = local.Address,
                 PeerUrl = local.PeerUrl,
@@ -71,11 +71,11 @@ internal sealed class ManagerHealthTracker(
 
     /// <inheritdoc cref="ManagerPing.DiskShare"/>
     public double? FindDiskShare(NodeId node) =>
-        node == server.NodeId() ? local.GetDiskShare() : FindPing(node)?.DiskShare;
+        node == server.NodeId() ? machine.GetDiskShare() : FindPing(node)?.DiskShare;
 
-    /// <inheritdoc cref="LocalManager.FindOtherOptions"/>
+    /// <inheritdoc cref="IManagerMachine.FindOtherOptions"/>
     public List<string> FindOtherOptions(NodeId node) =>
-        FindPing(node)?.Options is { } own ? local.FindOtherOptions(node, own) : [];
+        FindPing(node)?.Options is { } own ? machine.FindOtherOptions(node, own) : [];
 
     /// <summary>Whether the disk of the manager's data directory has no blocks or inodes left.</summary>
     public bool IsDiskFull(NodeId node) => FindDiskShare(node) >= 1;
@@ -156,7 +156,7 @@ internal sealed class ManagerHealthTracker(
     private int TrackStall(NodeId node, EtcdMemberStatus etcd)
     {
         var (index, pings) = _stalls.GetValueOrDefault(node);
-        var isBehind = !local.HasExternalEtcd && etcd.Id != 0 && etcd.AppliedIndex < local.GetEtcdStatus().AppliedIndex;
+        var isBehind = !local.HasExternalEtcd && etcd.Id != 0 && etcd.AppliedIndex < local.Quorum.EtcdStatus.AppliedIndex;
         pings = isBehind && etcd.AppliedIndex == index ? pings + 1 : 0;
         _stalls[node] = (etcd.AppliedIndex, pings);
         return pings;
@@ -211,7 +211,7 @@ internal sealed class ManagerHealthTracker(
             ping?.Version,
             etcd is null || local.IsReadOnly
                 ? null
-                : Math.Max(0, local.GetEtcdStatus().AppliedIndex - etcd.AppliedIndex),
+                : Math.Max(0, local.Quorum.EtcdStatus.AppliedIndex - etcd.AppliedIndex),
             local.HasExternalEtcd ? null : etcd?.DatabaseBytes,
             FindProblem(member, ping)
         );

@@ -15,7 +15,7 @@ internal sealed class ManagerLinkRoutes(
     StateStore store,
     Func<IReadOnlyList<string>> managers,
     TimeProvider time,
-    LocalManager local,
+    LocalManager local, IManagerMachine machine,
     ManagerHealthTracker health,
     JoinNodeOperation nodes,
     EncryptionKeyStore keys,
@@ -80,7 +80,7 @@ internal sealed class ManagerLinkRoutes(
     private Task SendEtcdAsync(HttpContext http, CancellationToken ct) =>
         FindJoining(store.Current, http.Caller) is not null
         && http.GetRouteText("architecture") == $"{RuntimeInformation.ProcessArchitecture}"
-        && local.FindEtcdBinary() is { } path
+        && machine.FindEtcdBinary() is { } path
             ? http.Response.SendFileAsync(path, ct)
             : throw ApiProblemFactory.CreateForbidden(
                 "The leader has no etcd for this node. Install Gantry's package there, or start its worker with --etcd-binary."
@@ -129,7 +129,7 @@ internal sealed class ManagerLinkRoutes(
             return null;
 
         // A former manager that has set an option may return without it.
-        var others = local.FindOtherOptions(member.NodeId, own).FindAll(own.ContainsKey);
+        var others = machine.FindOtherOptions(member.NodeId, own).FindAll(own.ContainsKey);
         return others.Count == 0
             ? null
             : $"It was started with other {string.Join(" and ", others)} than the cluster uses, which would change at a failover. Restart it without them to inherit those of the cluster, or set them on the leader first.";
@@ -152,7 +152,7 @@ internal sealed class ManagerLinkRoutes(
             state.Revision.Epoch,
             local.Term,
             IsMember: false,
-            local.GetEtcdStatus(),
+            local.Quorum.EtcdStatus,
             managers()
         );
         if (

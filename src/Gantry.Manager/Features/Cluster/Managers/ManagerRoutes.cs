@@ -17,7 +17,7 @@ internal sealed class ManagerRoutes(
     StateStore store,
     ServerRuntimeStatus server,
     TimeProvider time,
-    LocalManager local,
+    LocalManager local, IManagerMachine machine,
     ManagerHealthTracker health,
     BlobReplicas blobs,
     IdGenerator ids
@@ -31,7 +31,7 @@ internal sealed class ManagerRoutes(
             ManagerItem.Follower,
             "Starts to turn workers into managers.",
             (changes, nodes) => changes.Promote(nodes, local.PeerUrl is { } url ? new Uri(url).Port : null),
-            local.FindPromotionProblem
+            machine.FindPromotionProblem
         );
         MapChange(
             routes,

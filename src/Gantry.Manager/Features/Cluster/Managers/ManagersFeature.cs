@@ -9,13 +9,10 @@ namespace Gantry.Manager.Features.Cluster.Managers;
 internal static class ManagersFeature
 {
     public static IServiceCollection AddManagers(this IServiceCollection services)
-    {
-        services.TryAddSingleton(new LocalManager());
-        return services
+    => services
             .AddSingleton<ManagerHealthTracker>()
             .AddSingleton<LeaderLoop, MembershipLoop>()
             .AddSingleton<LeaderLoop, EtcdVersionLoop>()
             .AddSingleton<IApiRoutes, ManagerLinkRoutes>()
             .AddSingleton<IApiRoutes, ManagerRoutes>();
-    }
 }

@@ -104,7 +104,7 @@ internal sealed class MembershipLoop(
             return;
 
         // Changes of members cannot compare the term, and a former leader would remove those that it does not know.
-        if (!await local.ConfirmLeadershipAsync())
+        if (!await local.Quorum.ConfirmLeadershipAsync())
             return;
         string? problem = null;
         try
@@ -149,7 +149,7 @@ internal sealed class MembershipLoop(
     /// <returns>False if the promotion has failed, which makes room for the next learner.</returns>
     private async Task<bool> CheckPeerPortAsync(ManagerMember learner, CancellationToken ct)
     {
-        if (await local.CanConnectAsync(new Uri(learner.PeerUrl!), ct))
+        if (await local.Quorum.CanConnectAsync(new Uri(learner.PeerUrl!), ct))
             return true;
         var problem =
             $"The leader cannot connect to it at {learner.PeerUrl}. Managers must reach each other's peer port.";

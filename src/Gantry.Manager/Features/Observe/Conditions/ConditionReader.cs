@@ -12,7 +12,7 @@ namespace Gantry.Manager.Features.Observe.Conditions;
 /// <summary>Returns the conditions of the cluster as this manager sees them.</summary>
 internal sealed class ConditionReader(
     ManagerHealthTracker managers,
-    LocalManager local,
+    LocalManager local, IManagerMachine machine,
     MonotonicClock clock,
     DataKeyCipher cipher
 )
@@ -37,8 +37,8 @@ internal sealed class ConditionReader(
             )
             {
                 StartedAt = managers.StartedAt,
-                StoreProblem = local.FindStoreProblem(),
-                LoopProblem = local.FindLoopProblem(),
+                StoreProblem = machine.FindStoreProblem(),
+                LoopProblem = machine.FindLoopProblem(),
                 EtcdVersionProblem = local.EtcdVersions?.Problem,
                 ClockLeadsSince = clock.LeadsSince,
                 FindUnhealthySince = managers.FindUnhealthySince,

@@ -16,7 +16,7 @@ namespace Gantry.Manager.Features.Observe.Notifications;
 internal sealed class DeliveryLoop(
     StateStore store,
     DataKeyCipher cipher,
-    LocalManager local,
+    LocalManager local, IManagerMachine machine,
     AlertLoop alerts,
     TimeProvider time,
     ILogger<DeliveryLoop> log
@@ -74,7 +74,7 @@ internal sealed class DeliveryLoop(
     {
         // A heartbeat must stop when the quorum is lost.
         while (
-            await local.ConfirmLeadershipAsync() && Store.Current.FindByName<NotificationChannel>(name) is { } channel
+            await local.Quorum.ConfirmLeadershipAsync() && Store.Current.FindByName<NotificationChannel>(name) is { } channel
         )
         {
             var message = channel.Queue is [var first, ..] ? first : null;
@@ -101,7 +101,7 @@ internal sealed class DeliveryLoop(
     /// <summary>Returns why an alert would not arrive now. A heartbeat promises that it would.</summary>
     private string? FindAlertProblem()
     {
-        if (local.FindStoreProblem() is not null)
+        if (machine.FindStoreProblem() is not null)
             return "the manager cannot save changes";
         if (alerts.IsStuck)
             return "the manager cannot check for problems";
