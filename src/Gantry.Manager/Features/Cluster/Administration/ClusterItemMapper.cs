@@ -14,30 +14,9 @@ internal static class ClusterItemMapper
     public static ClusterItem ToItem(Snapshot state, ClusterSettings settings)
     {
         var taken = state.Networks.SelectMany(n => n.Subnets.Values).ToList();
-        return new ClusterItem(
-            settings.ClusterId.ToString(),
-            settings.Scheduling,
-            settings.AddressPool,
-            new SubnetPool(settings.AddressPool).MostNodes,
-            [.. state.Nodes.OrderBy(n => n.Index).Select(node => ToAddressPool(node, settings.AddressPool, taken))],
-            settings.CreatedAt
-        )
-        {
-            Name = settings.Name,
-            Liveness = settings.Liveness,
-            Rebalance = settings.Rebalance,
-            Mesh = settings.Mesh,
-            MeshMtu = settings.MeshMtu,
-            NodeCertificateLife = settings.NodeCertificateLife,
-            ImageRateMbits = settings.ImageRateMbits,
-            RegistryMaxBytes = settings.RegistryMaxBytes,
-            BuilderImage = settings.BuilderImage,
-            BuildMemoryBytes = settings.BuildMemoryBytes,
-            RunAsNonRoot = settings.RunAsNonRoot,
-            SecretsOnDisk = settings.SecretsOnDisk,
-            NeedSecretsAtBoot = !settings.SecretsOnDisk && ListSecretUsers(state) is [_, ..] users ? users : null,
-            Types = settings.Types,
-        };
+        return ClusterItem.FromSettings(settings, new SubnetPool(settings.AddressPool).MostNodes) with {
+Nodes = [.. state.Nodes.OrderBy(n => n.Index).Select(node => ToAddressPool(node, settings.AddressPool, taken))],
+NeedSecretsAtBoot = !settings.SecretsOnDisk && ListSecretUsers(state) is [_, ..] users ? users : null, };
     }
 
     // A secret in a variable is part of the container.
