@@ -9,17 +9,16 @@ internal static class CompletionScriptCommand
 {
     public static Command Create(SharedArguments shared)
     {
-        var shell = new Argument<string>("SHELL") { Description = "Shell: bash, zsh, fish or pwsh" };
-        shell.AcceptOnlyFromAmong("bash", "zsh", "fish", "pwsh");
-        return new Command(
+        var command = new Command(
             "completion",
             "Print the completion script for a shell, for example: source <(gantry completion bash)"
-        )
-            .With(shell)
-            .WithAction(shared, (context, _) =>
-            {
-                context.Printer.WriteRaw(CompletionScripts.Read(context.Get(shell)));
-                return Task.FromResult(ExitCode.Ok);
-            });
+        );
+        var shell = command.AddArgument("SHELL", "Shell: bash, zsh, fish or pwsh");
+        shell.AcceptOnlyFromAmong("bash", "zsh", "fish", "pwsh");
+        return command.WithAction(shared, (context, _) =>
+        {
+            context.Printer.WriteRaw(CompletionScripts.Read(context.Get(shell)));
+            return Task.FromResult(ExitCode.Ok);
+        });
     }
 }

@@ -65,7 +65,11 @@ public sealed record NodeReport(
     public IReadOnlyList<ConflictingPort>? HeldPorts { get; init; }
 
     /// <summary>What does not work on the node.</summary>
-public IReadOnlyList<NodeProblem> Problems { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<NodeProblem> Problems
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>The traffic of the node's ingress, by service.</summary>
     public IReadOnlyList<ServiceIngressTraffic> Ingress
@@ -80,8 +84,7 @@ public IReadOnlyList<NodeProblem> Problems { get; init => field = value ?? []; }
         get;
         init => field = value ?? [];
     } = [];
-
-    }
+}
 
 /// <summary>The resource usage of a running task, from its cgroup.</summary>
 /// <param name="CpuShare">Cores in use over the last ten seconds, for example 0.25.</param>

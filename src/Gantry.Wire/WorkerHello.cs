@@ -32,6 +32,4 @@ public sealed record WorkerHello(
 
     /// <summary>Null if the worker has had no assignments.</summary>
     public FollowedRevision? Followed { get; init; }
-
-    
 }

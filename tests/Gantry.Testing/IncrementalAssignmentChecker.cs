@@ -1,6 +1,6 @@
 using Gantry.Manager.Dispatch;
-using Gantry.Store;
 using Gantry.Model.Ids;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Testing;
@@ -35,8 +35,6 @@ internal sealed class IncrementalAssignmentChecker
     private static AssignmentUpdateBuilder CreateFeed(NodeId node) =>
         new(node, new DnsUpdateThrottle(TimeProvider.System), TimeProvider.System)
         {
-            Registration = new WorkerRegistration(
-                new WorkerHello(node, "", "", 0, 0, Facts: null!) 
-            ),
+            Registration = new WorkerRegistration(new WorkerHello(node, "", "", 0, 0, Facts: null!)),
         };
 }

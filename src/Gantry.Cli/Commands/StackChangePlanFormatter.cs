@@ -62,7 +62,9 @@ internal static class StackChangePlanFormatter
         PrintResources(printer, "volume", plan.Volumes, showsUnchanged);
         if (plan.ChangesVariables)
             printer.WriteLine($"{FormatSymbol(printer, PlannedChangeType.Update)} stored variables");
-        foreach (var warning in WarningSummary.Format(response.WarningGroups ?? [], context.Get(context.Common.Verbose)))
+        foreach (
+            var warning in WarningSummary.Format(response.WarningGroups ?? [], context.Get(context.Common.Verbose))
+        )
             printer.WriteWarningLine(warning);
         printer.WriteLine(FormatSummary(plan));
     }

@@ -1,7 +1,7 @@
-using Gantry.Model.Api;
 using System.Text.RegularExpressions;
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
+using Gantry.Model.Api;
 using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;

@@ -1,6 +1,6 @@
-using Gantry.Model.Api;
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
+using Gantry.Model.Api;
 using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;

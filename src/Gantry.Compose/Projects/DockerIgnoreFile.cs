@@ -1,5 +1,5 @@
-using Gantry.Model.ProjectFiles;
 using Gantry.Host.Files;
+using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Compose.Projects;
 
@@ -39,8 +39,7 @@ internal sealed class DockerIgnoreFile(IEnumerable<string> lines)
 
     /// <summary>Whether nothing in this folder can count, so that it need not be read.</summary>
     public bool ExcludesWholeFolder(string folder) =>
-        Excludes(folder)
-        && _patterns.TrueForAll(line => line.Excludes || !line.Pattern.MayReach(folder.Split('/')));
+        Excludes(folder) && _patterns.TrueForAll(line => line.Excludes || !line.Pattern.MayReach(folder.Split('/')));
 
     // An exception must never match less than it does for Docker.
     private static string Widen(string pattern)
@@ -49,6 +48,4 @@ internal sealed class DockerIgnoreFile(IEnumerable<string> lines)
         var inexact = Array.FindIndex(names, name => name != "**" && name.Contains("**", StringComparison.Ordinal));
         return names.Contains("..") ? "**" : string.Join('/', inexact < 0 ? names : [.. names[..inexact], "**"]);
     }
-
-    
 }

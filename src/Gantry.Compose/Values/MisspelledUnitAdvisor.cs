@@ -1,5 +1,5 @@
-using Gantry.Model.Api;
 using System.Text.RegularExpressions;
+using Gantry.Model.Api;
 
 namespace Gantry.Compose.Values;
 

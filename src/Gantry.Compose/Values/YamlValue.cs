@@ -1,6 +1,6 @@
-using Gantry.Model.Api;
 using System.Diagnostics.CodeAnalysis;
 using Gantry.Compose.Reading;
+using Gantry.Model.Api;
 
 namespace Gantry.Compose.Values;
 

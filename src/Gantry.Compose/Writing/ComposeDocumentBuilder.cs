@@ -1,8 +1,8 @@
-using Gantry.Model.Api;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Gantry.Compose.Mapping;
 using Gantry.Compose.Values;
+using Gantry.Model.Api;
 using Gantry.Model.Configs;
 using Gantry.Model.Networks;
 using Gantry.Model.Secrets;

@@ -1,6 +1,6 @@
-using Gantry.Model.Api;
 using System.Text.Json.Nodes;
 using Gantry.Compose.Values;
+using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using static Gantry.Compose.Writing.ComposeDocumentBuilder;

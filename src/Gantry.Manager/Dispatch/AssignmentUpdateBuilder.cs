@@ -1,6 +1,6 @@
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;
@@ -89,7 +89,7 @@ internal sealed class AssignmentUpdateBuilder(
             return new ManagerToWorkerMessage(WantsInventory: _wantsInventory = settings.IsRestoring);
 
         var isHeldBack = settings.Restore is { ConfirmedAt: null };
-        
+
         var hasOtherManagers = _managers?.Managers.IsSameAs(shared.GetManagers(node)) == false;
         if (hasOtherManagers && isHeldBack)
             throw new WorkerConnectionException("The managers of the cluster have changed.");

@@ -1,10 +1,10 @@
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;
@@ -202,8 +202,8 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
 
     private IReadOnlyList<NodeProblem> MergeProblems(Node node, NodeReport report)
     {
-        var problems = report.Problems
-            .DistinctBy(problem => problem.Type)
+        var problems = report
+            .Problems.DistinctBy(problem => problem.Type)
             .Select(problem => problem with { Since = node.FindProblem(problem.Type)?.Since ?? time.GetUtcNow() });
         return MergeList(node.Problems, [.. problems]);
     }

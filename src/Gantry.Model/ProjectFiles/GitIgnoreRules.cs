@@ -16,12 +16,14 @@ public sealed record GitIgnoreRules(string SourcePath, IReadOnlyDictionary<strin
     }
 
     private static bool Matches(string pattern, string[] names)
-{
-var parts = pattern.Split('/', StringSplitOptions.RemoveEmptyEntries).ToList();
-if (!pattern.Contains('/')) parts.Insert(0, PathPattern.AnyFolders);
-if (parts is [.., PathPattern.AnyFolders]) parts.Add("*");
-return new PathPattern(parts, negations: "!^").Matches(names);
-}
+    {
+        var parts = pattern.Split('/', StringSplitOptions.RemoveEmptyEntries).ToList();
+        if (!pattern.Contains('/'))
+            parts.Insert(0, PathPattern.AnyFolders);
+        if (parts is [.., PathPattern.AnyFolders])
+            parts.Add("*");
+        return new PathPattern(parts, negations: "!^").Matches(names);
+    }
 
     private bool IsExcluded(string[] names, bool isFolder) =>
         (
@@ -32,6 +34,4 @@ return new PathPattern(parts, negations: "!^").Matches(names);
             where Matches(line.TrimStart('!').TrimEnd('/'), names[depth..])
             select !line.StartsWith('!')
         ).LastOrDefault();
-
-    
 }

@@ -28,9 +28,15 @@ public sealed class PathPattern(IReadOnlyList<string> parts, string negations)
             if (lengths.Count == 0)
                 break;
 
-            lengths = part == AnyFolders
-                ? [.. Enumerable.Range(lengths[0], names.Length - lengths[0] + 1)]
-                : [.. lengths.Where(index => index < names.Length && MatchesName(part, names[index])).Select(index => index + 1)];
+            lengths =
+                part == AnyFolders
+                    ? [.. Enumerable.Range(lengths[0], names.Length - lengths[0] + 1)]
+                    :
+                    [
+                        .. lengths
+                            .Where(index => index < names.Length && MatchesName(part, names[index]))
+                            .Select(index => index + 1),
+                    ];
         }
 
         return lengths;

@@ -13,8 +13,8 @@ public sealed record SourceInput(
     /// <summary>The tags of the images that the cluster has built for it; null if there are none.</summary>
     public IReadOnlyList<string>? BuiltTags { get; init; }
 
-/// <summary>Returns an input that no commit has, so that the next one is deployed. The digests and builds are kept.</summary>
-public SourceInput ForgetHash() => this with { Hash = "" };
+    /// <summary>Returns an input that no commit has, so that the next one is deployed. The digests and builds are kept.</summary>
+    public SourceInput ForgetHash() => this with { Hash = "" };
 }
 
 /// <summary>The files from which CI builds the image of a service.</summary>

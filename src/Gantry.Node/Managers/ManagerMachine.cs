@@ -5,7 +5,13 @@ using Gantry.Store;
 namespace Gantry.Nodes.Managers;
 
 /// <summary>Answers a manager's questions about its node, for one term.</summary>
-internal sealed class ManagerMachine(NodeContext node, ManagerHost host, StateStore store, LocalManager local, SharedOptions shared) : IManagerMachine
+internal sealed class ManagerMachine(
+    NodeContext node,
+    ManagerHost host,
+    StateStore store,
+    LocalManager local,
+    SharedOptions shared
+) : IManagerMachine
 {
     public double? GetDiskShare() => node.GetDiskShare();
 
@@ -15,7 +21,8 @@ internal sealed class ManagerMachine(NodeContext node, ManagerHost host, StateSt
 
     public string? FindLoopProblem() => node.Worker.Failures.FindProblem();
 
-    public string? FindStoreProblem() => ServerSelfChecks.FindStoreProblem(local.IsReadOnly ? null : store, node.DataDirectory);
+    public string? FindStoreProblem() =>
+        ServerSelfChecks.FindStoreProblem(local.IsReadOnly ? null : store, node.DataDirectory);
 
     public List<string> FindOtherOptions(NodeId other, IReadOnlyDictionary<string, string> options) =>
         [.. shared.FindDifferences(other, options, host.Keys.HasPassphrase)];

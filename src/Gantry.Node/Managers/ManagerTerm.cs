@@ -2,18 +2,16 @@ using Gantry.Backup.Storage;
 using Gantry.Host.Restic;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.Features.Delivery.Images;
-using Gantry.Manager.Features.Cluster.Managers;
-using Gantry.Manager.Features.Apps.Secrets;
 using Gantry.Manager.Features.Access.SingleSignOn;
+using Gantry.Manager.Features.Access.Users;
+using Gantry.Manager.Features.Apps.Secrets;
+using Gantry.Manager.Features.Cluster.Managers;
+using Gantry.Manager.Features.Cluster.Upgrades;
+using Gantry.Manager.Features.Delivery.Images;
 using Gantry.Manager.Features.Delivery.Sources;
 using Gantry.Manager.Features.Observe.Telemetry;
-using Gantry.Manager.Features.Cluster.Upgrades;
-using Gantry.Manager.Features.Access.Users;
 using Gantry.Manager.Hosting;
 using Gantry.Manager.Leadership;
-using Gantry.Store;
-using Gantry.Store.Etcd;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
@@ -22,6 +20,8 @@ using Gantry.Nodes.Http;
 using Gantry.Nodes.Replication;
 using Gantry.Nodes.Workers;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
+using Gantry.Store.Etcd;
 using Gantry.Wire;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -104,7 +104,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
                             Address = node.Settings.ManagerAddress,
                             PeerUrl = node.Settings.PeerUrl,
                             IsOnTrial = node.Platform.Process.IsOnTrial,
-                            
+
                             HasExternalEtcd = node.Settings.Etcd is not null,
                             EtcdVersions = node.Settings.Etcd is { } etcd
                                 ? new EtcdVersionProbe(etcd, node.Time)
@@ -112,7 +112,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
                         }
                     )
                     .AddSingleton<IManagerMachine>(new ManagerMachine(node, host, store, local, shared))
-.AddSingleton(host.Telemetry)
+                    .AddSingleton(host.Telemetry)
                     .AddSingleton(new RegistryAddresses(host.Listeners.GetApiAddresses(), ListManagers))
                     .AddManager(options)
                     .AddIdentityProvider(shared.Oidc?.Value),

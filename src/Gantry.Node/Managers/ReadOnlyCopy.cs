@@ -1,10 +1,10 @@
 using Gantry.Manager.Features.Cluster.Managers;
-using Gantry.Store;
-using Gantry.Store.Etcd;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Nodes.Replication;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
+using Gantry.Store.Etcd;
 
 namespace Gantry.Nodes.Managers;
 

@@ -1,13 +1,13 @@
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Cluster.Managers;
-using Gantry.Store;
-using Gantry.Store.Etcd;
 using Gantry.Model.Events;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
 using Gantry.Nodes.Managers;
 using Gantry.Nodes.Replication;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
+using Gantry.Store.Etcd;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Nodes.Roles;
@@ -163,12 +163,13 @@ internal sealed partial class LeadershipRunner(NodeContext node, ManagerHost hos
     [LoggerMessage(LogLevel.Error, "This manager could not lead, and stands back for a moment: {Reason}")]
     private partial void LogFailed(string reason, Exception? failure);
 
-private sealed class EtcdQuorum(IManagerEtcd etcd, LeadershipMonitor monitor, NodeContext node) : IManagerQuorum
-{
-public EtcdMemberStatus EtcdStatus => etcd.Status;
+    private sealed class EtcdQuorum(IManagerEtcd etcd, LeadershipMonitor monitor, NodeContext node) : IManagerQuorum
+    {
+        public EtcdMemberStatus EtcdStatus => etcd.Status;
 
-public Task<bool> ConfirmLeadershipAsync() => monitor.ConfirmAsync();
+        public Task<bool> ConfirmLeadershipAsync() => monitor.ConfirmAsync();
 
-public Task<bool> CanConnectAsync(Uri peer, CancellationToken ct) => node.Platform.Etcd.CanConnectAsync(peer, ct);
-}
+        public Task<bool> CanConnectAsync(Uri peer, CancellationToken ct) =>
+            node.Platform.Etcd.CanConnectAsync(peer, ct);
+    }
 }

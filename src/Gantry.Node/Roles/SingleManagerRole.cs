@@ -1,10 +1,7 @@
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.Features.Cluster.Managers;
 using Gantry.Manager.Features.Access.Users;
-using Gantry.Store;
-using Gantry.Store.Etcd;
-using Gantry.Store.Sqlite;
+using Gantry.Manager.Features.Cluster.Managers;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Managers;
@@ -12,6 +9,9 @@ using Gantry.Nodes.Managers;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
+using Gantry.Store.Etcd;
+using Gantry.Store.Sqlite;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Nodes.Roles;
@@ -32,13 +32,7 @@ internal sealed partial class SingleManagerRole(NodeContext node, ManagerHost ho
         var migration = new StoreMigration(node, host, id);
         await migration.DeleteLeftoversAsync(store, ct);
 
-        await using var term = new ManagerTerm(
-            node,
-            host,
-            store,
-            id,
-            new LocalManager { Quorum = new NoQuorum() }
-        );
+        await using var term = new ManagerTerm(node, host, store, id, new LocalManager { Quorum = new NoQuorum() });
         SaveToken(term.Token);
         await CreateAdministratorAsync(term, ct);
         await term.GetService<NodeRecordUpdater>().AdmitOwnAsync(id, _settings.Name, _settings.Advertise, ct);

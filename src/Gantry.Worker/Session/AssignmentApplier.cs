@@ -1,4 +1,3 @@
-using Gantry.Worker.Volumes;
 using Gantry.Model.Ingress;
 using Gantry.Wire;
 using Gantry.Worker.Docker;
@@ -7,12 +6,14 @@ using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;
 using Gantry.Worker.StateFiles;
 using Gantry.Worker.Tasks;
+using Gantry.Worker.Volumes;
 
 namespace Gantry.Worker.Session;
 
 /// <summary>Hands each part of the manager's assignments to the part of the worker that carries it out.</summary>
 internal sealed class AssignmentApplier(
-    NodeNetworkProvisioner networks, NodeVolumeProvisioner volumes,
+    NodeNetworkProvisioner networks,
+    NodeVolumeProvisioner volumes,
     NodeTaskReconciler tasks,
     ServiceDiscoveryReconciler discovery,
     MeshReconciler mesh,

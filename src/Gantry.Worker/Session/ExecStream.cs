@@ -1,4 +1,3 @@
-using Gantry.Worker.Volumes;
 using System.Text;
 using System.Text.Json;
 using Gantry.Model.Api;
@@ -7,6 +6,7 @@ using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Tasks;
+using Gantry.Worker.Volumes;
 
 namespace Gantry.Worker.Session;
 

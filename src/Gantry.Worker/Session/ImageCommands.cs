@@ -25,9 +25,7 @@ internal sealed class ImageCommands(IEngine engine, NodeImagePuller puller, Imag
             (prune, call) => collector.PruneAsync(prune.IsDryRun, call.Aborted)
         );
         table.AddStream<SendImage>((send, stream, ct) => puller.Transfers.SendAsync(send.Image, stream, ct));
-        table.AddStream<ReceiveImage>(
-            (receive, stream, ct) => puller.Transfers.ReceiveAsync(receive, stream, ct)
-        );
+        table.AddStream<ReceiveImage>((receive, stream, ct) => puller.Transfers.ReceiveAsync(receive, stream, ct));
     }
 
     private async Task PrepareAsync(AssignedTask task, CancellationToken ct) =>

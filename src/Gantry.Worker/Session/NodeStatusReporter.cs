@@ -1,4 +1,3 @@
-using Gantry.Worker.Volumes;
 using Gantry.Model.Nodes;
 using Gantry.Model.Threading;
 using Gantry.Wire;
@@ -8,6 +7,7 @@ using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;
 using Gantry.Worker.StateFiles;
 using Gantry.Worker.Tasks;
+using Gantry.Worker.Volumes;
 
 namespace Gantry.Worker.Session;
 
@@ -15,7 +15,9 @@ namespace Gantry.Worker.Session;
 internal sealed class NodeStatusReporter(
     IManagerClient managerClient,
     WorkerIdentity identity,
-    IEngine engine, NodeNetworkProvisioner networks, NodeVolumeProvisioner volumes,
+    IEngine engine,
+    NodeNetworkProvisioner networks,
+    NodeVolumeProvisioner volumes,
     ServiceDiscoveryReconciler discovery,
     MeshReconciler mesh,
     IngressProcessSupervisor ingress,

@@ -12,7 +12,8 @@ namespace Gantry.Worker.Session;
 
 /// <summary>Streams logs as JSON lines: from the engine while a container exists, and from its kept log afterwards.</summary>
 internal sealed class TaskLogStream(
-    IEngine engine, WorkerIdentity self,
+    IEngine engine,
+    WorkerIdentity self,
     NodeTaskReconciler tasks,
     KeptLogStore kept,
     TimeProvider time
@@ -93,10 +94,7 @@ internal sealed class TaskLogStream(
         CancellationToken ct
     )
     {
-        var container = await engine.Containers.InspectAsync(
-            runner.Container?.Id ?? runner.Wanted.ContainerName,
-            ct
-        );
+        var container = await engine.Containers.InspectAsync(runner.Container?.Id ?? runner.Wanted.ContainerName, ct);
         if (container.HostConfig.LogConfig?.Type != "none")
             await SearchContainerAsync(container, name, options, write, ct);
         else if (runner.Wanted.Desired != DesiredTaskState.Remove)

@@ -67,7 +67,7 @@ internal sealed partial class WorkerSession(
                     ForeignRanges = await statusCollector.GetForeignRangesAsync(stoppingToken),
                     Mesh = identity.Mesh,
                     Version = identity.Version,
-                    
+
                     Followed = context.Followed
                         ?? await statusCollector.FindFollowedAsync(stateFiles.LoadRevision(), stoppingToken),
                 };

@@ -1,6 +1,6 @@
-using Gantry.Worker.Networking;
 using Gantry.Wire;
 using Gantry.Worker.Docker.Mapping;
+using Gantry.Worker.Networking;
 
 namespace Gantry.Worker.Tasks;
 
@@ -85,6 +85,5 @@ internal sealed class ConnectionDrainer(IHostNetwork network, PublishedBackendAd
     // Check the kernel's flows before the sockets. A client whose handshake completes during the first check is then
     // found by the second.
     private bool IsStillIdle(ObservedTaskContainer container) =>
-        !network.ForgetEndedConnections(container.Addresses)
-        && network.CountConnections(container.Pid) == 0;
+        !network.ForgetEndedConnections(container.Addresses) && network.CountConnections(container.Pid) == 0;
 }

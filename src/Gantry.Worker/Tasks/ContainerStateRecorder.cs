@@ -1,10 +1,10 @@
-using Gantry.Worker.Volumes;
-using Gantry.Worker.Networking;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
 using Gantry.Wire;
 using Gantry.Worker.Docker.Mapping;
+using Gantry.Worker.Networking;
 using Gantry.Worker.Probes;
+using Gantry.Worker.Volumes;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Worker.Tasks;
@@ -18,7 +18,8 @@ internal sealed partial class ContainerStateRecorder(
     TaskContainer container,
     TaskStatusReporter status,
     LocalRestarter restarter,
-    HostFolderInspector hostFolders, PublishedBackendAddresses published,
+    HostFolderInspector hostFolders,
+    PublishedBackendAddresses published,
     Action<TaskId> onStarted,
     ILogger log
 )
@@ -40,12 +41,7 @@ internal sealed partial class ContainerStateRecorder(
         Run.NeedsPostStart = false;
         if (NeedsLastOutput(report))
             Run.LastOutput = await container.ReadLastOutputAsync(ct);
-        status.Current = await hostFolders.DescribeAsync(
-            status.Current,
-            Assignment.Container,
-            container.Observed,
-            ct
-        );
+        status.Current = await hostFolders.DescribeAsync(status.Current, Assignment.Container, container.Observed, ct);
         return await ReportIfChangedAsync(report, ct);
     }
 

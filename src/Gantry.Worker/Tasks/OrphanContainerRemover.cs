@@ -1,5 +1,5 @@
-using Gantry.Worker.ContainerLogs;
 using Gantry.Model.Ids;
+using Gantry.Worker.ContainerLogs;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Microsoft.Extensions.Logging;

@@ -1,7 +1,7 @@
-using Gantry.Worker.Networking;
 using Gantry.Model.Tasks;
 using Gantry.Wire;
 using Gantry.Worker.Docker.Mapping;
+using Gantry.Worker.Networking;
 
 namespace Gantry.Worker.Tasks;
 

@@ -47,10 +47,27 @@ internal sealed partial class TaskRunner
         _inbox = new TaskRunnerInbox(task, time);
         _container = new TaskContainer(container, _inbox, context, time);
         _restarter = new LocalRestarter(task, context, time, log);
-        _status = new TaskStatusReporter(_inbox, _container, _restarter, context.Files, context.Outbox, context.Runners, time);
+        _status = new TaskStatusReporter(
+            _inbox,
+            _container,
+            _restarter,
+            context.Files,
+            context.Outbox,
+            context.Runners,
+            time
+        );
         _init = new InitContainerRunner(context, () => onStarted(task.Id), time, log);
         _starter = new TaskStarter(_inbox, _container, _status, new TaskPreparer(context, log), _init, context);
-        var recorder = new ContainerStateRecorder(_inbox, _container, _status, _restarter, context.HostFolders, context.Published, onStarted, log);
+        var recorder = new ContainerStateRecorder(
+            _inbox,
+            _container,
+            _status,
+            _restarter,
+            context.HostFolders,
+            context.Published,
+            onStarted,
+            log
+        );
         _supervisor = new ContainerSupervisor(_inbox, _container, _status, _restarter, recorder, context, log);
         _drainer = new ConnectionDrainer(context.HostNetwork, context.Published, time);
         _client = new ClientAttachGate(time);

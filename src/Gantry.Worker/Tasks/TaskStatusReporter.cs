@@ -8,7 +8,9 @@ internal sealed class TaskStatusReporter(
     TaskRunnerInbox inbox,
     TaskContainer container,
     LocalRestarter restarter,
-    TaskSecretFiles files, TaskStatusOutbox outbox, TaskRunnerSet runners,
+    TaskSecretFiles files,
+    TaskStatusOutbox outbox,
+    TaskRunnerSet runners,
     TimeProvider time
 )
 {

@@ -178,11 +178,12 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
     private async Task RunAsync(AssignedTask task, Stream stream)
     {
         await using (stream)
-            await new ExecStream(_worker.Node.Engine, _worker.Node.VolumeContents, _worker.Tasks, TimeProvider.System).RunAsync(
-                new NodeCommand.Exec(task.Id),
-                stream,
-                Ct
-            );
+            await new ExecStream(
+                _worker.Node.Engine,
+                _worker.Node.VolumeContents,
+                _worker.Tasks,
+                TimeProvider.System
+            ).RunAsync(new NodeCommand.Exec(task.Id), stream, Ct);
     }
 
     private async Task<(string Output, string Errors, ExecControlMessage End)> ExecAsync(

@@ -138,11 +138,13 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
             TimeProvider.System,
             NullLogger.Instance
         );
-        await new TaskLogStream(_worker.Node.Engine, _worker.Node.Self, _worker.Tasks, kept, TimeProvider.System).RunAsync(
-            new NodeCommand.ReadLogs(task.Id, options),
-            stream,
-            Ct
-        );
+        await new TaskLogStream(
+            _worker.Node.Engine,
+            _worker.Node.Self,
+            _worker.Tasks,
+            kept,
+            TimeProvider.System
+        ).RunAsync(new NodeCommand.ReadLogs(task.Id, options), stream, Ct);
         return
         [
             .. Encoding

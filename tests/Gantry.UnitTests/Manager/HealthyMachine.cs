@@ -8,7 +8,9 @@ namespace Gantry.UnitTests.Manager;
 internal sealed class HealthyMachine : IManagerMachine
 {
     public static IServiceCollection AddTo(IServiceCollection services) =>
-        services.AddSingleton(new LocalManager { Quorum = new NoQuorum() }).AddSingleton<IManagerMachine, HealthyMachine>();
+        services
+            .AddSingleton(new LocalManager { Quorum = new NoQuorum() })
+            .AddSingleton<IManagerMachine, HealthyMachine>();
 
     public double? GetDiskShare() => null;
 

@@ -5,20 +5,20 @@ using System.Security.Cryptography.X509Certificates;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
+using Gantry.Manager.Features.Access.Users;
 using Gantry.Manager.Features.Cluster.Administration;
 using Gantry.Manager.Features.Cluster.Nodes;
 using Gantry.Manager.Features.Observe.Telemetry;
-using Gantry.Manager.Features.Access.Users;
 using Gantry.Manager.Hosting;
 using Gantry.Manager.Leadership;
-using Gantry.Store;
-using Gantry.Store.Memory;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Orchestration.Usage;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.UnitTests.Manager;
 using Gantry.Wire;
 using Gantry.Worker.Session.Https;
@@ -243,7 +243,9 @@ internal sealed class LinkRig : IAsyncDisposable
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        HealthyMachine.AddTo(builder.Services).AddManager(_options)
+        HealthyMachine
+            .AddTo(builder.Services)
+            .AddManager(_options)
             .AddSingleton(_ => new TelemetryExporter("1.2.3", "n1", otlpEndpoint: null, TimeProvider.System))
             .AddHostedService(provider => provider.GetRequiredService<TaskStatusInbox>());
         var presented = new ServerCertificateProvider(Authority, ["localhost"], [IPAddress.Loopback], shownTime);

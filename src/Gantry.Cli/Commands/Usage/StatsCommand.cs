@@ -13,15 +13,17 @@ internal static class StatsCommand
     public static Command Create(SharedArguments shared)
     {
         var one = shared.CreateServiceArgument();
-        var services = new Argument<string[]>(one.Name)
-        {
-            Description = "Only show these services (default: all running services)",
-            Arity = ArgumentArity.ZeroOrMore,
-        };
+        var command = new Command("stats", "Show the resource usage of services, live and over the last hour");
+        var services = command.Declare(
+            new Argument<string[]>(one.Name)
+            {
+                Description = "Only show these services (default: all running services)",
+                Arity = ArgumentArity.ZeroOrMore,
+            }
+        );
+        var noStream = command.AddFlag("--no-stream", "Print the current values once and exit");
         services.CompletionSources.AddRange(one.CompletionSources);
-        var noStream = new Option<bool>("--no-stream") { Description = "Print the current values once and exit" };
-        return new Command("stats", "Show the resource usage of services, live and over the last hour")
-            .With(services, noStream)
+        return command
             .WithListOptions(shared, canTruncate: false)
             .WithAction(shared, async (context, ct) =>
             {

@@ -13,13 +13,16 @@ internal static class TopCommand
 
     public static Command Create(SharedArguments shared)
     {
-        var subject = SharedArguments.ToOptional(
-            shared.CreateNameArgument("SERVICE|STACK", "", CompletionSource.Stacks),
-            "A service of the project, or a stack (default: the project, or all tasks outside a project)"
+        var command = new Command("top", "Show the resource usage of tasks");
+        var subject = command.Declare(
+            SharedArguments.ToOptional(
+                shared.CreateNameArgument("SERVICE|STACK", "", CompletionSource.Stacks),
+                "A service of the project, or a stack (default: the project, or all tasks outside a project)"
+            )
         );
-        var service = shared.CreateServiceFilter("Only show tasks of this service");
-        return new Command("top", "Show the resource usage of tasks")
-            .With(subject, service, shared.Common.Project.Name)
+        var service = command.Declare(shared.CreateServiceFilter("Only show tasks of this service"));
+        return command
+            .With(shared.Common.Project.Name)
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, async (context, ct) =>
             {

@@ -1,6 +1,6 @@
-using Gantry.Model.Api;
 using System.Globalization;
 using Gantry.Compose.Values;
+using Gantry.Model.Api;
 
 namespace Gantry.Compose.Mapping.Traefik;
 

@@ -33,8 +33,6 @@ public sealed record StackChangeResponse(
     /// <summary>The hash of the commit that is deployed once its images are built; null for other changes. Its source shows the progress.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BuildingCommit { get; init; }
-
-    
 }
 
 /// <summary>A running task that moves to a better node.</summary>

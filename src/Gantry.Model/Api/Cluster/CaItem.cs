@@ -17,4 +17,3 @@ public sealed record CaRotationItem(
     int Following,
     IReadOnlyList<CaRotationPendingNode> Missing
 );
-

@@ -62,10 +62,24 @@ public sealed record ClusterItem(
     /// <inheritdoc cref="ClusterSettings.Types"/>
     public IReadOnlyList<InstanceType>? Types { get; init; }
 
-/// <summary>Returns the item without nodes.</summary>
-public static ClusterItem FromSettings(ClusterSettings settings, int mostNodes) =>
-new(settings.ClusterId.ToString(), settings.Scheduling, settings.AddressPool, mostNodes, [], settings.CreatedAt)
-{ Name = settings.Name, Liveness = settings.Liveness, Rebalance = settings.Rebalance, Mesh = settings.Mesh, MeshMtu = settings.MeshMtu, NodeCertificateLife = settings.NodeCertificateLife, ImageRateMbits = settings.ImageRateMbits, RegistryMaxBytes = settings.RegistryMaxBytes, BuilderImage = settings.BuilderImage, BuildMemoryBytes = settings.BuildMemoryBytes, RunAsNonRoot = settings.RunAsNonRoot, SecretsOnDisk = settings.SecretsOnDisk, Types = settings.Types, };
+    /// <summary>Returns the item without nodes.</summary>
+    public static ClusterItem FromSettings(ClusterSettings settings, int mostNodes) =>
+        new(settings.ClusterId.ToString(), settings.Scheduling, settings.AddressPool, mostNodes, [], settings.CreatedAt)
+        {
+            Name = settings.Name,
+            Liveness = settings.Liveness,
+            Rebalance = settings.Rebalance,
+            Mesh = settings.Mesh,
+            MeshMtu = settings.MeshMtu,
+            NodeCertificateLife = settings.NodeCertificateLife,
+            ImageRateMbits = settings.ImageRateMbits,
+            RegistryMaxBytes = settings.RegistryMaxBytes,
+            BuilderImage = settings.BuilderImage,
+            BuildMemoryBytes = settings.BuildMemoryBytes,
+            RunAsNonRoot = settings.RunAsNonRoot,
+            SecretsOnDisk = settings.SecretsOnDisk,
+            Types = settings.Types,
+        };
 }
 
 /// <summary>A node's part of the address pool. Each network used by its tasks takes one subnet of it.</summary>

@@ -11,7 +11,8 @@ public abstract record ClusterSetting(string Option, string? ValueName, string H
     public IReadOnlyList<string> Choices { get; init; } = [];
 
     /// <summary>Returns the settings with what the request says about this one.</summary>
-    public Func<ClusterSettings, ClusterUpdateRequest, ClusterSettings> Apply { get; init; } = (settings, _) => settings;
+    public Func<ClusterSettings, ClusterUpdateRequest, ClusterSettings> Apply { get; init; } =
+        (settings, _) => settings;
 
     /// <summary>Returns why the settings are refused; null if this one is valid.</summary>
     public Func<ClusterSettings, string?> Check { get; init; } = _ => null;
@@ -24,7 +25,8 @@ public abstract record ClusterSetting(string Option, string? ValueName, string H
 }
 
 /// <typeparam name="T">Decides how the option is parsed. A <see cref="long"/> is a size, such as <c>4g</c>.</typeparam>
-public sealed record ClusterSetting<T>(string Option, string? ValueName, string Help) : ClusterSetting(Option, ValueName, Help)
+public sealed record ClusterSetting<T>(string Option, string? ValueName, string Help)
+    : ClusterSetting(Option, ValueName, Help)
 {
     /// <summary>Puts the value of the option into a request.</summary>
     public required Func<ClusterUpdateRequest, T, ClusterUpdateRequest> Request { get; init; }

@@ -1,9 +1,9 @@
-using Gantry.Model.Api;
 using System.Globalization;
 using System.Text.Json;
 using Gantry.Compose.LongForms;
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
+using Gantry.Model.Api;
 
 namespace Gantry.UnitTests.Compose.Conformance;
 

@@ -1,10 +1,10 @@
 using Gantry.Manager.Dispatch;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 using Gantry.Testing;
 using Gantry.Wire;
 using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
@@ -159,7 +159,7 @@ public sealed class NodeAssignmentsTests
     }
 
     [Fact]
-public void Only_a_changed_port_is_sent()
+    public void Only_a_changed_port_is_sent()
     {
         _tx.Put(
             _web with
@@ -199,8 +199,6 @@ public void Only_a_changed_port_is_sent()
         feed.Acknowledge(update!.Version);
         Assert.True(feed.KnowsManager("https://m2"));
     }
-
-    
 
     [Fact]
     public void A_task_stop_is_sent_to_its_node()
@@ -351,8 +349,7 @@ public void Only_a_changed_port_is_sent()
 
     private AssignmentUpdateBuilder CreateFeed()
     {
-        var hello = new WorkerHello(_here.Id, _here.Name, _here.Address, 0, 0, _here.Facts)
-        ;
+        var hello = new WorkerHello(_here.Id, _here.Name, _here.Address, 0, 0, _here.Facts);
         return new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(TimeProvider.System), TimeProvider.System)
         {
             Registration = new WorkerRegistration(hello, new AssignedManagers(["https://m1"], IsPromoted: false)),

@@ -1,11 +1,11 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Gantry.Manager.Dispatch;
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Migrations;
 using Gantry.Model.Nodes;
+using Gantry.Orchestration.Planning.Conditions;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.UnitTests.Manager.Dispatch;
@@ -31,18 +31,18 @@ public sealed class NodeProblemTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
     [Theory]
-[InlineData(NodeProblemType.MeshDown, "network_unavailable MeshDown")]
-[InlineData(NodeProblemType.RulesFailed, "network_unavailable RulesFailed")]
-[InlineData(NodeProblemType.DiskStalled, "disk_stalled Overdue")]
-[InlineData(NodeProblemType.DiskUnwritable, "disk_unwritable Failed")]
-[InlineData(NodeProblemType.IngressBlocked, "ingress_blocked Failed")]
-public async Task A_problem_is_a_condition_until_a_report_lacks_it(string type, string shown)
-{
-var conditions = await ReportAsync(Fine with { Problems = [new(type, "it fails")] });
+    [InlineData(NodeProblemType.MeshDown, "network_unavailable MeshDown")]
+    [InlineData(NodeProblemType.RulesFailed, "network_unavailable RulesFailed")]
+    [InlineData(NodeProblemType.DiskStalled, "disk_stalled Overdue")]
+    [InlineData(NodeProblemType.DiskUnwritable, "disk_unwritable Failed")]
+    [InlineData(NodeProblemType.IngressBlocked, "ingress_blocked Failed")]
+    public async Task A_problem_is_a_condition_until_a_report_lacks_it(string type, string shown)
+    {
+        var conditions = await ReportAsync(Fine with { Problems = [new(type, "it fails")] });
 
-Assert.Equal(shown, Format(Assert.Single(conditions)));
-Assert.Empty(await ReportAsync(Fine));
-}
+        Assert.Equal(shown, Format(Assert.Single(conditions)));
+        Assert.Empty(await ReportAsync(Fine));
+    }
 
     [Theory]
     [InlineData("meshProblem", "\"no link\"", "network_unavailable MeshDown")]

@@ -10,20 +10,20 @@ using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
+using Gantry.Manager.Features.Access.Users;
 using Gantry.Manager.Features.Apps.Stacks;
 using Gantry.Manager.Features.Observe.Telemetry;
-using Gantry.Manager.Features.Access.Users;
 using Gantry.Manager.Hosting;
 using Gantry.Manager.Leadership;
-using Gantry.Orchestration.Planning;
-using Gantry.Store;
-using Gantry.Store.Memory;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Planning;
 using Gantry.Orchestration.Usage;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.Wire;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -264,7 +264,9 @@ internal sealed class ApiRig : IAsyncDisposable
             Blobs = Blobs,
             ReservedPorts = [new ServerListeningPort(4000, "tcp", null, "the control API")],
         };
-        HealthyMachine.AddTo(builder.Services).AddManager(options)
+        HealthyMachine
+            .AddTo(builder.Services)
+            .AddManager(options)
             .AddHostedService(provider => provider.GetRequiredService<TaskStatusInbox>())
             .AddSingleton(
                 ScriptedWorker.CreateClient(

@@ -137,7 +137,8 @@ public sealed class WorkerSessionTests : IAsyncDisposable
             identity,
             _worker.Node,
             new AssignmentApplier(
-                _worker.Node.Networks, _worker.Node.Volumes,
+                _worker.Node.Networks,
+                _worker.Node.Volumes,
                 _worker.Tasks,
                 _discovery,
                 _mesh,
@@ -152,7 +153,9 @@ public sealed class WorkerSessionTests : IAsyncDisposable
             new NodeStatusReporter(
                 _link,
                 identity,
-                _worker.Node.Engine, _worker.Node.Networks, _worker.Node.Volumes,
+                _worker.Node.Engine,
+                _worker.Node.Networks,
+                _worker.Node.Volumes,
                 _discovery,
                 _mesh,
                 _ingress,

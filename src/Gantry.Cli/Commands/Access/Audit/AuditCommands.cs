@@ -61,18 +61,22 @@ internal static class AuditCommands
 
     private static Command CreateForward(SharedArguments shared)
     {
-        var address = new Argument<string?>("ADDRESS")
-        {
-            Description = $"udp://, tcp:// or tls://HOST[:PORT], or '{Off}'. Without it, the current setting is shown",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
-        var ca = new Option<string?>("--ca")
-        {
-            Description = "PEM file with the CA of the server's certificate (default: the CAs that the manager trusts)",
-            HelpName = "FILE",
-        };
-        return new Command("forward", "Send new events of the audit log to a syslog server")
-            .With(address, ca, shared.Common.DryRun)
+        var command = new Command("forward", "Send new events of the audit log to a syslog server");
+        var address = command.Declare(
+            new Argument<string?>("ADDRESS")
+            {
+                Description =
+                    $"udp://, tcp:// or tls://HOST[:PORT], or '{Off}'. Without it, the current setting is shown",
+                Arity = ArgumentArity.ZeroOrOne,
+            }
+        );
+        var ca = command.AddText(
+            "--ca",
+            "FILE",
+            "PEM file with the CA of the server's certificate (default: the CAs that the manager trusts)"
+        );
+        return command
+            .With(shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 if (context.Get(address) is null && (context.IsGiven(ca) || context.IsDryRun))

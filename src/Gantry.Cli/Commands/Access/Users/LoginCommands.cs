@@ -15,83 +15,78 @@ internal static class LoginCommands
 {
     public static Command CreateLogin(SharedArguments shared)
     {
-        var address = new Argument<string?>("ADDRESS")
-        {
-            Description = "Server address: HOST[:PORT] (default: the server of the current context)",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
-        var user = new Option<string?>("--username", "-u") { Description = "Username", HelpName = "NAME" };
-        var passwordStdin = new Option<bool>("--password-stdin")
-        {
-            Description = "Read the password from standard input, and a one-time password from its second line",
-        };
-        var fingerprint = new Option<string?>("--ca-fingerprint")
-        {
-            Description =
-                "SHA-256 fingerprint of the cluster's CA certificate, to trust a new server or a new CA without a prompt",
-            HelpName = "HEX",
-        };
-        var sso = new Option<bool>("--sso")
-        {
-            Description = "Log in through the cluster's identity provider, with a browser on any machine",
-        };
-        return new Command("login", "Log in to a cluster and make it the current context")
-            .With(address, user, passwordStdin, sso, fingerprint)
-            .WithAction(shared, async (commandContext, ct) =>
+        var command = new Command("login", "Log in to a cluster and make it the current context");
+        var address = command.Declare(
+            new Argument<string?>("ADDRESS")
             {
-                if (commandContext.Get(sso) && (commandContext.IsGiven(user) || commandContext.IsGiven(passwordStdin)))
-                    throw CliException.CreateUsageError("--sso cannot be used with --username or --password-stdin.");
-                var file = CliContextFile.FromEnvironment(commandContext.Environment.Variable);
-                var target = commandContext.Get(address) is { } text
-                    ? ApiClientConfigurationResolver.Resolve(
-                        text.Contains("://") ? text : $"https://{text}",
-                        context: null,
-                        commandContext.Environment.Variable
-                    )
-                    : commandContext.Target;
-                if (target.Addresses[0] is not ApiAddress.Https server)
-                    throw CliException.CreateUsageError(
-                        $"No login is needed at {target.Addresses[0]}: everyone with access to this socket is an administrator.",
-                        "To log in to another server: gantry login https://HOST"
-                    );
+                Description = "Server address: HOST[:PORT] (default: the server of the current context)",
+                Arity = ArgumentArity.ZeroOrOne,
+            }
+        );
+        var user = command.AddText("--username", "NAME", "Username", "-u");
+        var passwordStdin = command.AddFlag(
+            "--password-stdin",
+            "Read the password from standard input, and a one-time password from its second line"
+        );
+        var sso = command.AddFlag(
+            "--sso",
+            "Log in through the cluster's identity provider, with a browser on any machine"
+        );
+        var fingerprint = command.AddText(
+            "--ca-fingerprint",
+            "HEX",
+            "SHA-256 fingerprint of the cluster's CA certificate, to trust a new server or a new CA without a prompt"
+        );
+        return command.WithAction(shared, async (commandContext, ct) =>
+        {
+            if (commandContext.Get(sso) && (commandContext.IsGiven(user) || commandContext.IsGiven(passwordStdin)))
+                throw CliException.CreateUsageError("--sso cannot be used with --username or --password-stdin.");
+            var file = CliContextFile.FromEnvironment(commandContext.Environment.Variable);
+            var target = commandContext.Get(address) is { } text
+                ? ApiClientConfigurationResolver.Resolve(
+                    text.Contains("://") ? text : $"https://{text}",
+                    context: null,
+                    commandContext.Environment.Variable
+                )
+                : commandContext.Target;
+            if (target.Addresses[0] is not ApiAddress.Https server)
+                throw CliException.CreateUsageError(
+                    $"No login is needed at {target.Addresses[0]}: everyone with access to this socket is an administrator.",
+                    "To log in to another server: gantry login https://HOST"
+                );
 
-                // A fingerprint also replaces the saved CA, which is of no use after two rotations.
-                var authority = (commandContext.IsGiven(fingerprint) ? null : target.CertificateAuthority)
-                    ?? await EstablishTrustAsync(commandContext, server, commandContext.Get(fingerprint), ct);
-                var api = new ApiClient(
-                    new ApiClientConfiguration([server], Token: null, authority),
-                    commandContext.Time
+            // A fingerprint also replaces the saved CA, which is of no use after two rotations.
+            var authority = (commandContext.IsGiven(fingerprint) ? null : target.CertificateAuthority)
+                ?? await EstablishTrustAsync(commandContext, server, commandContext.Get(fingerprint), ct);
+            var api = new ApiClient(new ApiClientConfiguration([server], Token: null, authority), commandContext.Time);
+            var created = commandContext.Get(sso)
+                ? await LogInWithBrowserAsync(commandContext, api, ct)
+                : await LogInWithPasswordAsync(
+                    commandContext,
+                    api,
+                    commandContext.Get(user),
+                    commandContext.Get(passwordStdin),
+                    ct
                 );
-                var created = commandContext.Get(sso)
-                    ? await LogInWithBrowserAsync(commandContext, api, ct)
-                    : await LogInWithPasswordAsync(
-                        commandContext,
-                        api,
-                        commandContext.Get(user),
-                        commandContext.Get(passwordStdin),
-                        ct
-                    );
-                var saved = file.Update(contexts =>
+            var saved = file.Update(contexts =>
+            {
+                var known = contexts.Contexts.FirstOrDefault(c => c.Addresses.Concat(c.Managers).Contains($"{server}"));
+                var context = (known ?? new CliContextFileEntry(server.Host, [$"{server}"])) with
                 {
-                    var known = contexts.Contexts.FirstOrDefault(c =>
-                        c.Addresses.Concat(c.Managers).Contains($"{server}")
-                    );
-                    var context = (known ?? new CliContextFileEntry(server.Host, [$"{server}"])) with
-                    {
-                        Token = created.Text,
-                        CertificateAuthority = authority,
-                    };
-                    return contexts.With(context) with { Current = context.Name };
-                });
-                commandContext.Printer.WriteLine(
-                    $"Logged in to {server} as {created.Credential.User}. Current context is now {saved.Current}."
-                );
-                if (target.IsTokenFromEnvironment)
-                    commandContext.Printer.WriteWarning(
-                        "GANTRY_TOKEN is set, and commands use that token instead of this login."
-                    );
-                return ExitCode.Ok;
+                    Token = created.Text,
+                    CertificateAuthority = authority,
+                };
+                return contexts.With(context) with { Current = context.Name };
             });
+            commandContext.Printer.WriteLine(
+                $"Logged in to {server} as {created.Credential.User}. Current context is now {saved.Current}."
+            );
+            if (target.IsTokenFromEnvironment)
+                commandContext.Printer.WriteWarning(
+                    "GANTRY_TOKEN is set, and commands use that token instead of this login."
+                );
+            return ExitCode.Ok;
+        });
     }
 
     public static Command CreateLogout(SharedArguments shared) =>

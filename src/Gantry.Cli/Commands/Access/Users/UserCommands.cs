@@ -63,31 +63,27 @@ internal static class UserCommands
 
     private static Command CreateCreate(SharedArguments shared)
     {
-        var name = new Argument<string>("USER") { Description = "Name of the new user" };
-        var roles = CreateRoleOption(
-            "Role of the user: viewer, deployer, operator or admin, or ROLE:STACK for a single stack; can be repeated"
+        var command = new Command("create", "Create a user");
+        var name = command.AddArgument("USER", "Name of the new user");
+        var roles = command.Declare(
+            CreateRoleOption(
+                "Role of the user: viewer, deployer, operator or admin, or ROLE:STACK for a single stack; can be repeated"
+            )
         );
-        var groups = new Option<string[]>("--group")
-        {
-            Description = "Add the user to this group; can be repeated",
-            HelpName = "GROUP",
-        };
-        var passwordStdin = new Option<bool>("--password-stdin")
-        {
-            Description = "Read the password from standard input",
-        };
-        var noPassword = new Option<bool>("--no-password")
-        {
-            Description = "Create the user without a password, for programs that use API tokens",
-        };
-        var sso = new Option<bool>("--sso")
-        {
-            Description = "Invite the user to log in with single sign-on. USER must be their email address",
-        };
-        var allow = CreateAllowOption("--allow", "the user");
-        var labels = LabelOption.Create();
-        return new Command("create", "Create a user")
-            .With(name, roles, groups, allow, labels, passwordStdin, noPassword, sso, shared.Common.DryRun)
+        var groups = command.AddTexts("--group", "GROUP", "Add the user to this group; can be repeated");
+        var allow = command.Declare(CreateAllowOption("--allow", "the user"));
+        var labels = command.Declare(LabelOption.Create());
+        var passwordStdin = command.AddFlag("--password-stdin", "Read the password from standard input");
+        var noPassword = command.AddFlag(
+            "--no-password",
+            "Create the user without a password, for programs that use API tokens"
+        );
+        var sso = command.AddFlag(
+            "--sso",
+            "Invite the user to log in with single sign-on. USER must be their email address"
+        );
+        return command
+            .With(shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var (grants, members) = (ParseRoles(context.GetAll(roles)), context.GetAll(groups));
@@ -113,46 +109,32 @@ internal static class UserCommands
 
     private static Command CreateUpdate(SharedArguments shared)
     {
-        var name = CreateUserArgument(shared);
-        var roles = CreateRoleOption("New roles of the user, which replace all current roles");
-        var groups = new Option<string[]>("--group")
-        {
-            Description = "New groups of the user, which replace all current groups; '' for none",
-            HelpName = "GROUP",
-        };
-        var password = new Option<bool>("--password")
-        {
-            Description =
-                "Ask for a new password. This ends the logins of the user. Tokens that they have created stay valid",
-        };
-        var passwordStdin = new Option<bool>("--password-stdin")
-        {
-            Description = "Read a new password from standard input",
-        };
-        var allowAdd = CreateAllowOption("--allow-add", "the user");
-        var allowRemove = new Option<string[]>("--allow-rm")
-        {
-            Description = "Remove an allow rule. Stacks that were deployed with it keep running; can be repeated",
-            HelpName = "FIELD=VALUE",
-        };
-        var removeTotp = new Option<bool>("--totp-rm")
-        {
-            Description = "Turn off the one-time passwords of a user who has lost their authenticator",
-        };
-        var labels = LabelOption.CreateReplacing("user");
-        return new Command("update", "Change the roles, groups, allow rules, labels or password of a user")
-            .With(
-                name,
-                roles,
-                groups,
-                allowAdd,
-                allowRemove,
-                labels,
-                password,
-                passwordStdin,
-                removeTotp,
-                shared.Common.DryRun
-            )
+        var command = new Command("update", "Change the roles, groups, allow rules, labels or password of a user");
+        var name = command.Declare(CreateUserArgument(shared));
+        var roles = command.Declare(CreateRoleOption("New roles of the user, which replace all current roles"));
+        var groups = command.AddTexts(
+            "--group",
+            "GROUP",
+            "New groups of the user, which replace all current groups; '' for none"
+        );
+        var allowAdd = command.Declare(CreateAllowOption("--allow-add", "the user"));
+        var allowRemove = command.AddTexts(
+            "--allow-rm",
+            "FIELD=VALUE",
+            "Remove an allow rule. Stacks that were deployed with it keep running; can be repeated"
+        );
+        var labels = command.Declare(LabelOption.CreateReplacing("user"));
+        var password = command.AddFlag(
+            "--password",
+            "Ask for a new password. This ends the logins of the user. Tokens that they have created stay valid"
+        );
+        var passwordStdin = command.AddFlag("--password-stdin", "Read a new password from standard input");
+        var removeTotp = command.AddFlag(
+            "--totp-rm",
+            "Turn off the one-time passwords of a user who has lost their authenticator"
+        );
+        return command
+            .With(shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var request = new PutUserRequest(
@@ -179,52 +161,58 @@ internal static class UserCommands
 
     private static Command CreatePassword(SharedArguments shared)
     {
-        var passwordStdin = new Option<bool>("--password-stdin")
+        var command = new Command("password", "Change your own password. This ends your browser sessions");
+        var passwordStdin = command.AddFlag(
+            "--password-stdin",
+            "Read the current and the new password from standard input, one line each"
+        );
+        return command.WithAction(shared, async (context, ct) =>
         {
-            Description = "Read the current and the new password from standard input, one line each",
-        };
-        return new Command("password", "Change your own password. This ends your browser sessions")
-            .With(passwordStdin)
-            .WithAction(shared, async (context, ct) =>
-            {
-                var fromInput = context.Get(passwordStdin);
-                var current = await MissingArgumentPrompt.ReadOrAskSecretAsync(
-                    context,
-                    fromInput,
-                    "Current password: ",
-                    "--password-stdin",
-                    ct
-                );
-                var request = new ChangePasswordRequest(current, await ReadPasswordAsync(context, fromInput, ct));
-                await context.Api.SendAsync(LoginApi.ChangePassword.Bind(request), ct);
-                context.Printer.WriteLine("Password changed.");
-                return ExitCode.Ok;
-            });
+            var fromInput = context.Get(passwordStdin);
+            var current = await MissingArgumentPrompt.ReadOrAskSecretAsync(
+                context,
+                fromInput,
+                "Current password: ",
+                "--password-stdin",
+                ct
+            );
+            var request = new ChangePasswordRequest(current, await ReadPasswordAsync(context, fromInput, ct));
+            await context.Api.SendAsync(LoginApi.ChangePassword.Bind(request), ct);
+            context.Printer.WriteLine("Password changed.");
+            return ExitCode.Ok;
+        });
     }
 
     private static Command CreateTrust(SharedArguments shared)
     {
-        var name = CreateUserArgument(shared);
-        var issuer = new Option<string>("--issuer")
-        {
-            Description = "Issuer of the tokens",
-            HelpName = "URL",
-            Required = true,
-        };
-        var audience = new Option<string>("--audience")
-        {
-            Description = "Audience that the tokens must name",
-            HelpName = "NAME",
-            Required = true,
-        };
-        var claims = new Option<string[]>("--claim")
-        {
-            Description = "Claim that the tokens must have; a value that ends with * is a prefix; can be repeated",
-            HelpName = "NAME=VALUE",
-            Required = true,
-        };
-        return new Command("trust", "Let JWTs of a CI system or another issuer act as a user")
-            .With(name, issuer, audience, claims, shared.Common.DryRun)
+        var command = new Command("trust", "Let JWTs of a CI system or another issuer act as a user");
+        var name = command.Declare(CreateUserArgument(shared));
+        var issuer = command.Declare(
+            new Option<string>("--issuer")
+            {
+                Description = "Issuer of the tokens",
+                HelpName = "URL",
+                Required = true,
+            }
+        );
+        var audience = command.Declare(
+            new Option<string>("--audience")
+            {
+                Description = "Audience that the tokens must name",
+                HelpName = "NAME",
+                Required = true,
+            }
+        );
+        var claims = command.Declare(
+            new Option<string[]>("--claim")
+            {
+                Description = "Claim that the tokens must have; a value that ends with * is a prefix; can be repeated",
+                HelpName = "NAME=VALUE",
+                Required = true,
+            }
+        );
+        return command
+            .With(shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var rule = new TrustRule(

@@ -83,13 +83,13 @@ internal static class CertificateCommands
 
     private static Command CreateInspect(SharedArguments shared)
     {
-        var names = SharedArguments.ToVariadic(CreateCertificateArgument(shared));
-        var pem = new Option<bool>("--pem")
-        {
-            Description = "Only print the certificate and its intermediate certificates, in PEM format",
-        };
-        return new Command("inspect", "Show details of one or more certificates, without their private keys")
-            .With(names, pem)
+        var command = new Command("inspect", "Show details of one or more certificates, without their private keys");
+        var names = command.Declare(SharedArguments.ToVariadic(CreateCertificateArgument(shared)));
+        var pem = command.AddFlag(
+            "--pem",
+            "Only print the certificate and its intermediate certificates, in PEM format"
+        );
+        return command
             .WithInspectOptions(shared)
             .WithAction(shared, (context, ct) => context.Get(pem)
                     ? PerObjectCommandRunner.RunAsync(

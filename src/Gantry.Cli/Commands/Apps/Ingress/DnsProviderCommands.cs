@@ -25,30 +25,33 @@ internal static class DnsProviderCommands
 
     private static Command CreateAdd(SharedArguments shared)
     {
-        var domain = new Argument<string>("DOMAIN") { Description = "The domain. It includes all names below it" };
-        var provider = new Option<string>("--provider")
-        {
-            Description = "lego's code for your DNS service, such as rfc2136, route53 or cloudflare",
-            HelpName = "NAME",
-            Required = true,
-        };
-        var file = TextOption.Create(
+        var command = new Command("add", "Use the DNS challenge for a domain, or replace its settings");
+        var domain = command.AddArgument("DOMAIN", "The domain. It includes all names below it");
+        var provider = command.Declare(
+            new Option<string>("--provider")
+            {
+                Description = "lego's code for your DNS service, such as rfc2136, route53 or cloudflare",
+                HelpName = "NAME",
+                Required = true,
+            }
+        );
+        var file = command.AddText(
             "--env-file",
-            "File with the variables that lego documents for the provider; - reads standard input",
-            "FILE"
+            "FILE",
+            "File with the variables that lego documents for the provider; - reads standard input"
         );
-        var resolvers = new Option<string[]>("--resolver")
-        {
-            Description = "DNS server that sees the public zone; can be repeated (default: those of the manager)",
-            HelpName = "HOST[:PORT]",
-        };
-        var delay = TextOption.Create(
+        var resolvers = command.AddTexts(
+            "--resolver",
+            "HOST[:PORT]",
+            "DNS server that sees the public zone; can be repeated (default: those of the manager)"
+        );
+        var delay = command.AddText(
             "--delay",
-            "Wait this long instead of checking that the record is published",
-            "DURATION"
+            "DURATION",
+            "Wait this long instead of checking that the record is published"
         );
-        return new Command("add", "Use the DNS challenge for a domain, or replace its settings")
-            .With(domain, provider, file, resolvers, delay, shared.Common.DryRun)
+        return command
+            .With(shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var settings = new DnsProviderSettings(

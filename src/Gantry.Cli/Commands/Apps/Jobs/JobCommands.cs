@@ -65,10 +65,11 @@ internal static class JobCommands
 
     private static Command CreateCancel(SharedArguments shared)
     {
-        var services = SharedArguments.ToVariadic(shared.CreateServiceArgument());
-        var run = new Option<int?>("--run") { Description = "Only cancel the run with this number", HelpName = "N" };
-        return new Command("cancel", "Cancel the unfinished runs of one or more jobs")
-            .With(services, run, shared.Common.DryRun)
+        var command = new Command("cancel", "Cancel the unfinished runs of one or more jobs");
+        var services = command.Declare(SharedArguments.ToVariadic(shared.CreateServiceArgument()));
+        var run = command.AddNumber("--run", "N", "Only cancel the run with this number");
+        return command
+            .With(shared.Common.DryRun)
             .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(
                     context,
                     context.Get(services),

@@ -10,28 +10,20 @@ internal static class NetworkChangeCommands
 {
     public static Command CreateCreate(SharedArguments shared)
     {
-        var name = new Argument<string>("NETWORK") { Description = "Name of the network" };
-        var driver = new Option<string?>("--driver", "-d")
-        {
-            Description = "overlay (default) or bridge. Both mean one network over all nodes",
-            HelpName = "DRIVER",
-        };
-        var subnet = new Option<string?>("--subnet")
-        {
-            Description = "IPv4 range (default: a free one)",
-            HelpName = "CIDR",
-        };
-        var isInternal = new Option<bool>("--internal")
-        {
-            Description = "Give containers no access to outside networks",
-        };
-        var attachable = new Option<bool>("--attachable")
-        {
-            Description = "Let containers that Gantry does not manage join",
-        };
-        var labels = LabelOption.Create();
-        return new Command("create", "Create a network that services and stacks can share")
-            .With(name, driver, subnet, isInternal, attachable, labels, shared.Common.DryRun)
+        var command = new Command("create", "Create a network that services and stacks can share");
+        var name = command.AddArgument("NETWORK", "Name of the network");
+        var driver = command.AddText(
+            "--driver",
+            "DRIVER",
+            "overlay (default) or bridge. Both mean one network over all nodes",
+            "-d"
+        );
+        var subnet = command.AddText("--subnet", "CIDR", "IPv4 range (default: a free one)");
+        var isInternal = command.AddFlag("--internal", "Give containers no access to outside networks");
+        var attachable = command.AddFlag("--attachable", "Let containers that Gantry does not manage join");
+        var labels = command.Declare(LabelOption.Create());
+        return command
+            .With(shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var request = new CreateNetworkRequest(

@@ -18,39 +18,37 @@ internal static class NetworkDnsExportCommand
 
     public static Command Create(SharedArguments shared)
     {
-        var form = new Argument<string>("hosts|zone|corefile")
-        {
-            Description =
-                "hosts: lines for /etc/hosts or dnsmasq; zone: a zone file with SRV records, for BIND, Knot or CoreDNS; corefile: CoreDNS configuration that reads the zone from /etc/gantry/zone",
-        };
+        var command = new Command("export", "Print the DNS records of all services, for use in another DNS server");
+        var form = command.AddArgument(
+            "hosts|zone|corefile",
+            "hosts: lines for /etc/hosts or dnsmasq; zone: a zone file with SRV records, for BIND, Knot or CoreDNS; corefile: CoreDNS configuration that reads the zone from /etc/gantry/zone"
+        );
         form.AcceptOnlyFromAmong("hosts", "zone", "corefile");
-        return new Command("export", "Print the DNS records of all services, for use in another DNS server")
-            .With(form)
-            .WithAction(shared, async (context, ct) =>
+        return command.WithAction(shared, async (context, ct) =>
+        {
+            var chosen = context.Get(form);
+            if (chosen == "corefile")
             {
-                var chosen = context.Get(form);
-                if (chosen == "corefile")
-                {
-                    context.Printer.WriteLine(Corefile);
-                    return ExitCode.Ok;
-                }
-
-                // A service on several networks is known by its address on the first of them, as for processes of a
-                // node.
-                var status = await NetworkStatusCommands.FetchStatusAsync(context, service: null, ct);
-                var services = status
-                    .Nodes.SelectMany(n => n.Services)
-                    .OrderBy(s => s.DnsName, StringComparer.Ordinal)
-                    .ThenBy(s => s.Network, StringComparer.Ordinal)
-                    .DistinctBy(s => s.DnsName);
-                foreach (
-                    var line in chosen == "zone"
-                        ? FormatZone(services, context.Time.GetUtcNow())
-                        : services.SelectMany(FormatHosts)
-                )
-                    context.Printer.WriteLine(line);
+                context.Printer.WriteLine(Corefile);
                 return ExitCode.Ok;
-            });
+            }
+
+            // A service on several networks is known by its address on the first of them, as for processes of a
+            // node.
+            var status = await NetworkStatusCommands.FetchStatusAsync(context, service: null, ct);
+            var services = status
+                .Nodes.SelectMany(n => n.Services)
+                .OrderBy(s => s.DnsName, StringComparer.Ordinal)
+                .ThenBy(s => s.Network, StringComparer.Ordinal)
+                .DistinctBy(s => s.DnsName);
+            foreach (
+                var line in chosen == "zone"
+                    ? FormatZone(services, context.Time.GetUtcNow())
+                    : services.SelectMany(FormatHosts)
+            )
+                context.Printer.WriteLine(line);
+            return ExitCode.Ok;
+        });
     }
 
     private static IEnumerable<string> FormatHosts(ServiceEndpointStatus service)

@@ -61,19 +61,24 @@ internal static class SecretHistoryCommands
     private static Command CreateRollback(SharedArguments shared, SecretKind kind)
     {
         var kindName = SecretKindNames.Format(kind);
-        var name = CreateNameArgument(kindName);
-        var version = new Argument<int?>("VERSION")
-        {
-            Description = "Version to restore (default: the newest one whose value differs from the current value)",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
-        return new Command(
+        var command = new Command(
             "rollback",
             $"Restore an older version of a {kindName} as a new version, and update the services that use it"
-        )
-            .With(name, version, shared.Common.DryRun)
-            .With(SecretChangeSubmitter.GetWaitOptions(shared))
-            .With(SecretNames.GetOptions(shared, kind))
+        );
+        var name = command.Declare(CreateNameArgument(kindName));
+        var version = command.Declare(
+            new Argument<int?>("VERSION")
+            {
+                Description = "Version to restore (default: the newest one whose value differs from the current value)",
+                Arity = ArgumentArity.ZeroOrOne,
+            }
+        );
+        return command
+            .With(
+                shared.Common.DryRun,
+                SecretChangeSubmitter.GetWaitOptions(shared),
+                SecretNames.GetOptions(shared, kind)
+            )
             .WithAction(shared, async (context, ct) =>
             {
                 var target = await SecretNames.ResolveAsync(context, kind, [context.Get(name)], isChange: true, ct);
@@ -87,14 +92,17 @@ internal static class SecretHistoryCommands
     private static Command CreatePrune(SharedArguments shared, SecretKind kind)
     {
         var kindName = SecretKindNames.Format(kind);
-        var names = new Argument<string[]>("NAME")
-        {
-            Description = $"Only remove old versions of these {kindName}s (default: of all)",
-            Arity = ArgumentArity.ZeroOrMore,
-        };
-        var all = new Option<bool>("--all", "-a") { Description = $"Also remove {kindName}s that no service uses" };
-        return new Command("prune", $"Remove old {kindName} versions that no task uses")
-            .With(names, all, shared.Common.Yes, shared.Common.DryRun)
+        var command = new Command("prune", $"Remove old {kindName} versions that no task uses");
+        var names = command.Declare(
+            new Argument<string[]>("NAME")
+            {
+                Description = $"Only remove old versions of these {kindName}s (default: of all)",
+                Arity = ArgumentArity.ZeroOrMore,
+            }
+        );
+        var all = command.AddFlag("--all", $"Also remove {kindName}s that no service uses", "-a");
+        return command
+            .With(shared.Common.Yes, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 // The preview also finds mistyped names before anything is removed.

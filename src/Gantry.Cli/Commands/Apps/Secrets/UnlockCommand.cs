@@ -10,13 +10,14 @@ internal static class UnlockCommand
 {
     public static Command Create(SharedArguments shared)
     {
-        var stdin = new Option<bool>("--passphrase-stdin") { Description = "Read the passphrase from standard input" };
-        var remove = new Option<bool>("--remove-passphrase")
-        {
-            Description = "Also remove the passphrase, so that the server can start without it",
-        };
-        return new Command("unlock", "Unlock the secrets after the server was started without their passphrase")
-            .With(stdin, remove, shared.Common.DryRun)
+        var command = new Command("unlock", "Unlock the secrets after the server was started without their passphrase");
+        var stdin = command.AddFlag("--passphrase-stdin", "Read the passphrase from standard input");
+        var remove = command.AddFlag(
+            "--remove-passphrase",
+            "Also remove the passphrase, so that the server can start without it"
+        );
+        return command
+            .With(shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var passphrase = await MissingArgumentPrompt.ReadOrAskSecretAsync(

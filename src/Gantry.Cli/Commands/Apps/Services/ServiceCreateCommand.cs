@@ -13,31 +13,6 @@ internal static class ServiceCreateCommand
 {
     public static Command Create(SharedArguments shared)
     {
-        var image = new Argument<string>("IMAGE") { Description = "Image to run" };
-        var arguments = new Argument<string[]>("COMMAND")
-        {
-            Description = "Replaces the CMD of the image",
-            Arity = ArgumentArity.ZeroOrMore,
-        };
-        var name = new Option<string?>("--name")
-        {
-            Description = "Name of the service and its stack (default: a random one)",
-            HelpName = "NAME",
-        };
-        var env = new Option<string[]>("--env", "-e")
-        {
-            Description = "Set an environment variable. With only NAME, the value is taken from this shell",
-            HelpName = "NAME=VALUE",
-        };
-        var envFiles = new Option<string[]>("--env-file")
-        {
-            Description = "Read environment variables from a file",
-            HelpName = "FILE",
-        };
-        var withAuth = new Option<bool>("--with-registry-auth")
-        {
-            Description = "Ignored, because registry logins are always sent. Exists for compatibility with docker",
-        };
         var deployer = new ServiceFileDeployer(isSharedVolume =>
             [
                 SettingFlags.Create(
@@ -50,13 +25,32 @@ internal static class ServiceCreateCommand
                 .. CollectionFlags.ListForCreate(isSharedVolume),
             ]
         );
-        return new Command(
+        var created = new Command(
             "create",
             "Create a service without a compose file, with the options of docker service create"
-        )
-            .With(image, arguments, name, env, envFiles)
-            .With(deployer.Flags.Options)
-            .With(deployer.NoResolveImage, withAuth)
+        );
+        var image = created.AddArgument("IMAGE", "Image to run");
+        var arguments = created.Declare(
+            new Argument<string[]>("COMMAND")
+            {
+                Description = "Replaces the CMD of the image",
+                Arity = ArgumentArity.ZeroOrMore,
+            }
+        );
+        var name = created.AddText("--name", "NAME", "Name of the service and its stack (default: a random one)");
+        var env = created.AddTexts(
+            "--env",
+            "NAME=VALUE",
+            "Set an environment variable. With only NAME, the value is taken from this shell",
+            "-e"
+        );
+        var envFiles = created.AddTexts("--env-file", "FILE", "Read environment variables from a file");
+        created.With(deployer.Flags.Options, deployer.NoResolveImage);
+        var withAuth = created.AddFlag(
+            "--with-registry-auth",
+            "Ignored, because registry logins are always sent. Exists for compatibility with docker"
+        );
+        return created
             .With(shared.Common.Accept)
             .WithChangeOptions(shared)
             .WithAction(shared, async (context, ct) =>

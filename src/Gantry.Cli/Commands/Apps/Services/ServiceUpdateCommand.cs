@@ -16,43 +16,33 @@ internal static class ServiceUpdateCommand
 {
     public static Command Create(SharedArguments shared)
     {
-        var service = shared.CreateServiceArgument();
-        var image = new Option<string?>("--image") { Description = "Image to run", HelpName = "IMAGE" };
-        var replicas = new Option<int?>("--replicas") { Description = "Number of replicas", HelpName = "N" };
-        var envAdd = new Option<string[]>("--env-add")
-        {
-            Description = "Set an environment variable. With only NAME, the value is taken from this shell",
-            HelpName = "NAME=VALUE",
-        };
-        var envRemove = new Option<string[]>("--env-rm")
-        {
-            Description = "Remove an environment variable",
-            HelpName = "NAME",
-        };
-        var force = new Option<bool>("--force") { Description = "Replace the containers even if nothing changed" };
-        var withAuth = new Option<bool>("--with-registry-auth")
-        {
-            Description =
-                "Send this machine's registry login for the image to the cluster. With --image, it is always sent",
-        };
-        var rollback = new Option<bool>("--rollback")
-        {
-            Description = "Undo the last update, like 'gantry service rollback'",
-        };
         var deployer = new ServiceFileDeployer(isSharedVolume =>
             [
                 SettingFlags.Create("--args", "COMMAND", "command", "Replace the CMD of the image"),
                 .. CollectionFlags.ListForUpdate(isSharedVolume),
             ]
         );
-        return new Command(
+        var command = new Command(
             "update",
             "Change a service. One from a compose file accepts only --image, --replicas, --env-add, --env-rm and --force, and the next deploy resets these"
-        )
-            .With(service, image, replicas, envAdd, envRemove, force, withAuth, rollback)
-            .With(deployer.Flags.Options)
-            .With(deployer.NoResolveImage, deployer.AllowEmptyVolumes)
-            .With(shared.Common.Accept)
+        );
+        var service = command.Declare(shared.CreateServiceArgument());
+        var image = command.AddText("--image", "IMAGE", "Image to run");
+        var replicas = command.AddNumber("--replicas", "N", "Number of replicas");
+        var envAdd = command.AddTexts(
+            "--env-add",
+            "NAME=VALUE",
+            "Set an environment variable. With only NAME, the value is taken from this shell"
+        );
+        var envRemove = command.AddTexts("--env-rm", "NAME", "Remove an environment variable");
+        var force = command.AddFlag("--force", "Replace the containers even if nothing changed");
+        var withAuth = command.AddFlag(
+            "--with-registry-auth",
+            "Send this machine's registry login for the image to the cluster. With --image, it is always sent"
+        );
+        var rollback = command.AddFlag("--rollback", "Undo the last update, like 'gantry service rollback'");
+        return command
+            .With(deployer.Flags.Options, deployer.NoResolveImage, deployer.AllowEmptyVolumes, shared.Common.Accept)
             .WithChangeOptions(shared)
             .WithAction(shared, async (context, ct) =>
             {

@@ -85,7 +85,8 @@ internal sealed class DeployRequestBuilder(
             _overrideAnswer = true;
         }
 
-        if (!isDryRun) FindTarget(gathered)?.Announce(gathered.Bundle.ComposeFiles.Select(file => file.Path));
+        if (!isDryRun)
+            FindTarget(gathered)?.Announce(gathered.Bundle.ComposeFiles.Select(file => file.Path));
         return await CompleteAsync(await BuildAsync(gathered, skipped: [], isDryRun, ct), isDryRun, ct);
     }
 
@@ -243,12 +244,13 @@ internal sealed class DeployRequestBuilder(
         PrintNotes(await new LocalProject(context.Environment, Source).GatherAsync(ct));
 
     private ProjectTarget? FindTarget(GatheredComposeBundle gathered)
-{
-if (Target is not null) return Target;
-return Files is null && gathered.StackName is { } name ? new ProjectTarget(context, name, Project: null) : null;
-}
+    {
+        if (Target is not null)
+            return Target;
+        return Files is null && gathered.StackName is { } name ? new ProjectTarget(context, name, Project: null) : null;
+    }
 
-private ProjectSource Shorten(ProjectSource source) =>
+    private ProjectSource Shorten(ProjectSource source) =>
         source.Tree is { } tree && TreePatch.Create(tree, _inputs?.Trees ?? []) is { } patch
             ? source with
             {
@@ -265,7 +267,8 @@ private ProjectSource Shorten(ProjectSource source) =>
                 is true
         );
 
-    private Task<DeployInputs> FetchInputsAsync(string name, CancellationToken ct) => context.Api.CallAsync(StackApi.GetInputs.Bind(name).WithQuery("trees", true), ct);
+    private Task<DeployInputs> FetchInputsAsync(string name, CancellationToken ct) =>
+        context.Api.CallAsync(StackApi.GetInputs.Bind(name).WithQuery("trees", true), ct);
 
     /// <summary>An override file that is not in git may be a laptop's or the server's own, so the user is asked once.</summary>
     private async Task<bool> UsesOverrideAsync(ComposeFileOptions source, CancellationToken ct)

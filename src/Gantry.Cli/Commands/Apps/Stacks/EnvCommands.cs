@@ -35,32 +35,30 @@ internal static class EnvCommands
 
     private static Command CreateLs(SharedArguments shared)
     {
-        var quiet = new Option<bool>("--quiet", "-q") { Description = "Only print the names" };
-        var previews = CreatePreviewsOption();
-        return SharedArguments
+        var command = SharedArguments
             .CreateListCommand("Print the stored variables, in the format of .env")
-            .With(shared.Common.Project.Name, quiet, previews)
-            .WithAction(shared, async (context, ct) =>
+            .With(shared.Common.Project.Name);
+        var quiet = command.AddFlag("--quiet", "Only print the names", "-q");
+        var previews = command.Declare(CreatePreviewsOption());
+        return command.WithAction(shared, async (context, ct) =>
+        {
+            var target = await new ProjectLocator(context, isChange: false).GetAsync("env ls -p STACK", ct);
+            var inputs = await target.Context.Api.CallAsync(
+                StackApi.GetInputs.Bind(target.Stack).WithQuery("previews", context.Get(previews)),
+                ct
+            );
+            foreach (var (name, value) in inputs.Variables.OrderBy(variable => variable.Key, StringComparer.Ordinal))
             {
-                var target = await new ProjectLocator(context, isChange: false).GetAsync("env ls -p STACK", ct);
-                var inputs = await target.Context.Api.CallAsync(
-                    StackApi.GetInputs.Bind(target.Stack).WithQuery("previews", context.Get(previews)),
-                    ct
-                );
-                foreach (
-                    var (name, value) in inputs.Variables.OrderBy(variable => variable.Key, StringComparer.Ordinal)
-                )
-                {
-                    var line = context.Get(quiet) ? name : FormatLine(name, value);
-                    context.Printer.WriteLine(context.Printer.IsTerminal ? TerminalTextSanitizer.Sanitize(line) : line);
-                }
+                var line = context.Get(quiet) ? name : FormatLine(name, value);
+                context.Printer.WriteLine(context.Printer.IsTerminal ? TerminalTextSanitizer.Sanitize(line) : line);
+            }
 
-                foreach (var (name, value) in context.Get(quiet) ? [] : inputs.NotApplied?.ToList() ?? [])
-                    context.Printer.WriteLine(
-                        $"# Not applied: {TerminalTextSanitizer.Sanitize(value is null ? $"the removal of {name}" : FormatLine(name, value))}"
-                    );
-                return ExitCode.Ok;
-            });
+            foreach (var (name, value) in context.Get(quiet) ? [] : inputs.NotApplied?.ToList() ?? [])
+                context.Printer.WriteLine(
+                    $"# Not applied: {TerminalTextSanitizer.Sanitize(value is null ? $"the removal of {name}" : FormatLine(name, value))}"
+                );
+            return ExitCode.Ok;
+        });
     }
 
     private static Command CreateSet(SharedArguments shared)

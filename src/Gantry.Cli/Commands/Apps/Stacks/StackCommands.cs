@@ -70,17 +70,16 @@ internal static class StackCommands
 
     private static Command CreateRm(SharedArguments shared)
     {
-        var stacks = SharedArguments.ToVariadic(shared.CreateStackArgument("Stack names"));
-        var volumes = new Option<bool>("--volumes")
-        {
-            Description = "Also remove the stack's volumes and their data, except those of relative mounts",
-        };
         var command = new Command(
             "rm",
             "Remove one or more stacks and all their services, containers and networks, but not their volumes"
-        )
-            .With(stacks, volumes, shared.Common.Yes)
-            .WithChangeOptions(shared);
+        );
+        var stacks = command.Declare(SharedArguments.ToVariadic(shared.CreateStackArgument("Stack names")));
+        var volumes = command.AddFlag(
+            "--volumes",
+            "Also remove the stack's volumes and their data, except those of relative mounts"
+        );
+        command.With(shared.Common.Yes).WithChangeOptions(shared);
         command.Aliases.Add("remove");
         command.Aliases.Add("down");
         return command.WithAction(shared, (context, ct) =>

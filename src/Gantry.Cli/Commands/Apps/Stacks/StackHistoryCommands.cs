@@ -34,34 +34,37 @@ internal static class StackHistoryCommands
 
     public static Command CreateDiff(SharedArguments shared)
     {
-        var stack = shared.CreateStackArgument();
-        var from = new Argument<int?>("FROM")
-        {
-            Description = "Number of the older revision (default: the one before TO)",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
-        var to = new Argument<int?>("TO")
-        {
-            Description = "Number of the newer revision (default: the current one)",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
-        return new Command("diff", "Show what changed between two revisions of a stack")
-            .With(stack, from, to)
-            .WithAction(shared, async (context, ct) =>
+        var command = new Command("diff", "Show what changed between two revisions of a stack");
+        var stack = command.Declare(shared.CreateStackArgument());
+        var from = command.Declare(
+            new Argument<int?>("FROM")
             {
-                var request = StackApi
-                    .Diff.Bind(context.Get(stack))
-                    .WithQuery("from", context.Get(from))
-                    .WithQuery("to", context.Get(to));
-                var difference = await context.Api.CallAsync(request, ct);
-                foreach (var change in difference.Changes)
-                    context.Printer.WriteLine(change);
-                if (difference.Changes.Count == 0)
-                    context.Printer.WriteNote(
-                        $"Revisions {difference.From} and {difference.To} of {difference.Stack} do not differ."
-                    );
-                return ExitCode.Ok;
-            });
+                Description = "Number of the older revision (default: the one before TO)",
+                Arity = ArgumentArity.ZeroOrOne,
+            }
+        );
+        var to = command.Declare(
+            new Argument<int?>("TO")
+            {
+                Description = "Number of the newer revision (default: the current one)",
+                Arity = ArgumentArity.ZeroOrOne,
+            }
+        );
+        return command.WithAction(shared, async (context, ct) =>
+        {
+            var request = StackApi
+                .Diff.Bind(context.Get(stack))
+                .WithQuery("from", context.Get(from))
+                .WithQuery("to", context.Get(to));
+            var difference = await context.Api.CallAsync(request, ct);
+            foreach (var change in difference.Changes)
+                context.Printer.WriteLine(change);
+            if (difference.Changes.Count == 0)
+                context.Printer.WriteNote(
+                    $"Revisions {difference.From} and {difference.To} of {difference.Stack} do not differ."
+                );
+            return ExitCode.Ok;
+        });
     }
 
     public static Command CreateRollback(SharedArguments shared)

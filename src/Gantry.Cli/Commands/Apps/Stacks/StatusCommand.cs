@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
-using Gantry.Cli.Commands.Cluster.Administration;
 using Gantry.Cli.Commands.Apps.Deployments;
 using Gantry.Cli.Commands.Apps.Projects;
+using Gantry.Cli.Commands.Cluster.Administration;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
@@ -17,13 +17,16 @@ internal sealed class StatusCommand(CommandContext context)
 
     public static Command Create(SharedArguments shared)
     {
-        var stack = SharedArguments.ToOptional(
-            shared.CreateStackArgument(),
-            "Stack name (default: the project, or all stacks outside a project)"
+        var command = new Command("status", "Show services, URLs, the last release and backup, and problems");
+        var stack = command.Declare(
+            SharedArguments.ToOptional(
+                shared.CreateStackArgument(),
+                "Stack name (default: the project, or all stacks outside a project)"
+            )
         );
-        var all = new Option<bool>("--all", "-a") { Description = "Show all stacks, also in a project" };
-        return new Command("status", "Show services, URLs, the last release and backup, and problems")
-            .With(stack, all, shared.Common.Project.Name, shared.Common.Output, shared.Common.Format)
+        var all = command.AddFlag("--all", "Show all stacks, also in a project", "-a");
+        return command
+            .With(shared.Common.Project.Name, shared.Common.Output, shared.Common.Format)
             .WithAction(shared, async (context, ct) =>
             {
                 var format = context.GetDocumentFormat();

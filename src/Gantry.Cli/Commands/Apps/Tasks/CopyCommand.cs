@@ -16,18 +16,17 @@ internal static class CopyCommand
 
     public static Command Create(SharedArguments shared)
     {
-        var source = new Argument<string>("SOURCE")
-        {
-            Description =
-                "SERVICE:PATH, TASK:PATH or a local path. FOLDER/. is the content of a folder; - reads a tar archive",
-        };
-        var destination = new Argument<string>("DESTINATION")
-        {
-            Description =
-                "A local path, SERVICE:PATH or TASK:PATH. An existing folder gets the copy inside it; - writes a tar archive",
-        };
-        return new Command("cp", "Copy files to or from a running container")
-            .With(source, destination, shared.Common.Project.Name)
+        var command = new Command("cp", "Copy files to or from a running container");
+        var source = command.AddArgument(
+            "SOURCE",
+            "SERVICE:PATH, TASK:PATH or a local path. FOLDER/. is the content of a folder; - reads a tar archive"
+        );
+        var destination = command.AddArgument(
+            "DESTINATION",
+            "A local path, SERVICE:PATH or TASK:PATH. An existing folder gets the copy inside it; - writes a tar archive"
+        );
+        return command
+            .With(shared.Common.Project.Name)
             .WithAction(shared, async (context, ct) =>
             {
                 var (from, to) = (context.Get(source), context.Get(destination));

@@ -19,19 +19,22 @@ internal static class PortForwardCommand
 
     public static Command Create(SharedArguments shared)
     {
-        var subject = shared.CreateSubjectArgument(
-            "SERVICE|TASK",
-            "Where to connect. For a service, each new connection goes to a task that runs then"
-        );
-        var ports = new Argument<string>("[LOCAL:]PORT")
-        {
-            Description = "TCP port in the container, after the port on this machine (default: a free one)",
-        };
-        return new Command(
+        var command = new Command(
             "port-forward",
             "Forward a port on this machine's loopback address to a container, until interrupted"
-        )
-            .With(subject, ports, shared.Common.Project.Name)
+        );
+        var subject = command.Declare(
+            shared.CreateSubjectArgument(
+                "SERVICE|TASK",
+                "Where to connect. For a service, each new connection goes to a task that runs then"
+            )
+        );
+        var ports = command.AddArgument(
+            "[LOCAL:]PORT",
+            "TCP port in the container, after the port on this machine (default: a free one)"
+        );
+        return command
+            .With(shared.Common.Project.Name)
             .WithAction(shared, async (context, ct) =>
             {
                 var (local, remote) = ParsePorts(context.Get(ports));

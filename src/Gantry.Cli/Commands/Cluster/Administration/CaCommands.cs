@@ -34,17 +34,17 @@ internal static class CaCommands
 
     private static Command CreateRotate(SharedArguments shared)
     {
-        var finish = new Option<bool>("--finish")
-        {
-            Description =
-                "Finish the current rotation even if some nodes still use the old CA; those nodes must join again with a new token",
-        };
         var timeout = new TimeoutOption("The rotation", minutes: 5);
-        return new Command(
+        var command = new Command(
             "rotate",
             "Replace the CA with a new one, and wait until all nodes use it. If a rotation is already in progress, only wait until it is finished. Containers keep running"
-        )
-            .With(finish, timeout.Option, shared.Common.Detach, shared.Common.DryRun)
+        );
+        var finish = command.AddFlag(
+            "--finish",
+            "Finish the current rotation even if some nodes still use the old CA; those nodes must join again with a new token"
+        );
+        return command
+            .With(timeout.Option, shared.Common.Detach, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var limit = timeout.GetTimeout(context);

@@ -45,7 +45,8 @@ internal static class ClusterCommands
     public static void Print(Printer printer, ClusterItem cluster)
     {
         printer.WriteLine($"cluster {cluster.Id}");
-        foreach (var line in ClusterSettingTable.All.Select(setting => setting.Describe(cluster)).OfType<string>()) printer.WriteLine(line);
+        foreach (var line in ClusterSettingTable.All.Select(setting => setting.Describe(cluster)).OfType<string>())
+            printer.WriteLine(line);
         foreach (var type in cluster.Types ?? [])
             printer.WriteLine($"type {type}");
         printer.WriteLine();
@@ -54,5 +55,4 @@ internal static class ClusterCommands
             table.Add([node.Node, node.Range ?? "none left", $"{node.Used}", $"{node.Total}", $"{node.Blocked}"]);
         printer.WriteTable(table);
     }
-
 }

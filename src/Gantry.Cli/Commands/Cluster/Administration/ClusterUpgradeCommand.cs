@@ -20,22 +20,23 @@ internal static class ClusterUpgradeCommand
 
     public static Command Create(SharedArguments shared)
     {
-        var to = TextOption.Create(
-            "--to",
-            "The new gantry binary. Without it, the command follows the last upgrade",
-            "FILE"
-        );
-        var nodeTimeout = TextOption.Create(
-            "--node-timeout",
-            "How long a node may take to become healthy before it returns to its old binary (default 60s)",
-            "DURATION"
-        );
         var timeout = new TimeoutOption("The upgrade", minutes: 30);
-        return new Command(
+        var command = new Command(
             "upgrade",
             "Back up the cluster, then upgrade Gantry on one node at a time. Containers keep running"
-        )
-            .With(to, nodeTimeout, timeout.Option, shared.Common.DryRun)
+        );
+        var to = command.AddText(
+            "--to",
+            "FILE",
+            "The new gantry binary. Without it, the command follows the last upgrade"
+        );
+        var nodeTimeout = command.AddText(
+            "--node-timeout",
+            "DURATION",
+            "How long a node may take to become healthy before it returns to its old binary (default 60s)"
+        );
+        return command
+            .With(timeout.Option, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var limit = timeout.GetTimeout(context) ?? Timeout.InfiniteTimeSpan;

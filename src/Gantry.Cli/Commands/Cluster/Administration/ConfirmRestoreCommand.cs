@@ -11,15 +11,16 @@ internal static class ConfirmRestoreCommand
 {
     public static Command Create(SharedArguments shared)
     {
-        var force = new Option<bool>("--force")
-        {
-            Description = "Confirm although some nodes have not reported. Their tasks are replaced on other nodes",
-        };
-        return new Command(
+        var command = new Command(
             "confirm-restore",
             "Let a manager that was restored from a backup take over the nodes. Containers that are not in the backup are removed"
-        )
-            .With(force, shared.Common.Yes)
+        );
+        var force = command.AddFlag(
+            "--force",
+            "Confirm although some nodes have not reported. Their tasks are replaced on other nodes"
+        );
+        return command
+            .With(shared.Common.Yes)
             .WithAction(shared, async (context, ct) =>
             {
                 ClusterStatusCommand.PrintDifferences(context.Printer, await ConfirmAsync(isDryRun: true));

@@ -10,21 +10,26 @@ internal static class RebalanceCommand
 {
     public static Command Create(SharedArguments shared)
     {
-        var moves = CreateNumberOption(
-            "--moves",
-            "Maximum number of tasks to move at a time, including those already moving",
-            RebalanceRequest.DefaultMoves
-        );
-        var perService = CreateNumberOption(
-            "--per-service",
-            "Maximum number of tasks to move per service",
-            RebalanceRequest.DefaultPerService
-        );
-        return new Command(
+        var command = new Command(
             "rebalance",
             "Distribute running tasks more evenly over the nodes by moving a few of them. Tasks with data on their node are not moved"
-        )
-            .With(moves, perService, shared.Common.DryRun)
+        );
+        var moves = command.Declare(
+            CreateNumberOption(
+                "--moves",
+                "Maximum number of tasks to move at a time, including those already moving",
+                RebalanceRequest.DefaultMoves
+            )
+        );
+        var perService = command.Declare(
+            CreateNumberOption(
+                "--per-service",
+                "Maximum number of tasks to move per service",
+                RebalanceRequest.DefaultPerService
+            )
+        );
+        return command
+            .With(shared.Common.DryRun)
             .WithListOptions(shared)
             .WithAction(shared, async (context, ct) =>
             {

@@ -17,9 +17,10 @@ internal static class VersionCommand
 
     public static Command Create(SharedArguments shared)
     {
-        var clientOnly = new Option<bool>("--client") { Description = "Only show the client version" };
-        return new Command("version", "Show the client and server versions")
-            .With(clientOnly, shared.Common.Output, shared.Common.Format)
+        var command = new Command("version", "Show the client and server versions");
+        var clientOnly = command.AddFlag("--client", "Only show the client version");
+        return command
+            .With(shared.Common.Output, shared.Common.Format)
             .WithAction(shared, async (context, ct) =>
             {
                 var format = context.GetDocumentFormat();

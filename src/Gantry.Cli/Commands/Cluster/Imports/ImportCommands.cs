@@ -18,27 +18,27 @@ internal static class ImportCommands
 
     private static Command Create(SharedArguments shared, ImportSource source, string noun, string nodeDescription)
     {
-        var stacks = new Argument<string[]>(noun)
-        {
-            Description = $"The {noun.ToLowerInvariant()}s to import (default: all)",
-            Arity = ArgumentArity.ZeroOrMore,
-        };
-        var node = shared.CreateNodeFilter(nodeDescription);
-        node.Required = true;
-        var directory = TextOption.Create(
-            "--dir",
-            "Write the compose files of each stack into a folder below this one (default ./imported)",
-            "DIR"
-        );
-        var undo = new Option<bool>("--undo")
-        {
-            Description = $"Hand imported stacks back to {source}, with their current data",
-        };
-        return new Command(
+        var command = new Command(
             $"{source}".ToLowerInvariant(),
             $"Write compose files for what {source} runs, stop it there, and deploy it with the same volumes. With --dry-run, only write the files"
-        )
-            .With(stacks, node, directory, undo, shared.Common.Yes, shared.Common.Detach, shared.Common.DryRun)
+        );
+        var stacks = command.Declare(
+            new Argument<string[]>(noun)
+            {
+                Description = $"The {noun.ToLowerInvariant()}s to import (default: all)",
+                Arity = ArgumentArity.ZeroOrMore,
+            }
+        );
+        var node = command.Declare(shared.CreateNodeFilter(nodeDescription));
+        var directory = command.AddText(
+            "--dir",
+            "DIR",
+            "Write the compose files of each stack into a folder below this one (default ./imported)"
+        );
+        var undo = command.AddFlag("--undo", $"Hand imported stacks back to {source}, with their current data");
+        node.Required = true;
+        return command
+            .With(shared.Common.Yes, shared.Common.Detach, shared.Common.DryRun)
             .WithAction(shared, (context, ct) =>
             {
                 var request = new ImportRequest(source, context.Get(node)!, context.Get(stacks));

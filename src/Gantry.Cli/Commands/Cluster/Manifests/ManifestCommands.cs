@@ -12,21 +12,24 @@ internal static class ManifestCommands
 {
     public static Command CreateApply(SharedArguments shared)
     {
-        var file = new Option<string>("--file", "-f")
-        {
-            Description = "The manifest",
-            HelpName = "FILE",
-            Required = true,
-        };
-        var prune = new Option<bool>("--prune")
-        {
-            Description = "Also remove what this manifest has created, but no longer contains. Data is kept",
-        };
-        return new Command(
+        var command = new Command(
             "apply",
             "Set up the nodes, shared volumes, S3 stores, Swarms, K3s clusters and stacks of a manifest"
-        )
-            .With(file, prune, shared.Common.Yes, shared.Common.DryRun, shared.Common.Accept, shared.Common.Verbose)
+        );
+        var file = command.Declare(
+            new Option<string>("--file", "-f")
+            {
+                Description = "The manifest",
+                HelpName = "FILE",
+                Required = true,
+            }
+        );
+        var prune = command.AddFlag(
+            "--prune",
+            "Also remove what this manifest has created, but no longer contains. Data is kept"
+        );
+        return command
+            .With(shared.Common.Yes, shared.Common.DryRun, shared.Common.Accept, shared.Common.Verbose)
             .WithAction(shared, async (context, ct) =>
             {
                 var steps = await PlanAsync(context, context.Get(file)!, context.Get(prune), ct);

@@ -15,35 +15,35 @@ internal static class JoinTokenCommands
 
     private static Command CreateCreate(SharedArguments shared)
     {
-        var role = new Option<string?>("--role")
-        {
-            Description = "Role of the machines: worker (default) or manager",
-            HelpName = "ROLE",
-            CompletionSources = { "worker", "manager" },
-        };
-        var ttl = new Option<string?>("--ttl")
-        {
-            Description = "Lifetime of the token, 1m to 365d (default 1h)",
-            HelpName = "DURATION",
-        };
-        var uses = new Option<int>("--uses")
-        {
-            Description = "Number of machines that can join with this token",
-            HelpName = "N",
-            DefaultValueFactory = _ => 1,
-        };
-        var replace = new Option<string?>("--replace")
-        {
-            Description =
-                "Let the machine take the name, the labels and the place of a node that is down. The old machine is then shut out. A manager is demoted at once, and the token is for a manager",
-            HelpName = "NODE",
-        };
-        var labels = LabelOption.Create();
-        return new Command(
+        var command = new Command(
             "create",
             "Create a join token and print the command to run on the new machine; with -q print only the token"
-        )
-            .With(role, ttl, uses, replace, labels, shared.Common.Quiet, shared.Common.DryRun)
+        );
+        var role = command.Declare(
+            new Option<string?>("--role")
+            {
+                Description = "Role of the machines: worker (default) or manager",
+                HelpName = "ROLE",
+                CompletionSources = { "worker", "manager" },
+            }
+        );
+        var ttl = command.AddText("--ttl", "DURATION", "Lifetime of the token, 1m to 365d (default 1h)");
+        var uses = command.Declare(
+            new Option<int>("--uses")
+            {
+                Description = "Number of machines that can join with this token",
+                HelpName = "N",
+                DefaultValueFactory = _ => 1,
+            }
+        );
+        var replace = command.AddText(
+            "--replace",
+            "NODE",
+            "Let the machine take the name, the labels and the place of a node that is down. The old machine is then shut out. A manager is demoted at once, and the token is for a manager"
+        );
+        var labels = command.Declare(LabelOption.Create());
+        return command
+            .With(shared.Common.Quiet, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var request = new CreateJoinTokenRequest(

@@ -1,7 +1,7 @@
 using System.CommandLine;
+using Gantry.Cli.Commands.Apps.Tasks;
 using Gantry.Cli.Commands.Cluster.Administration;
 using Gantry.Cli.Commands.Cluster.Operations;
-using Gantry.Cli.Commands.Apps.Tasks;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
@@ -91,44 +91,31 @@ internal static class NodeCommands
 
     private static Command CreateUpdate(SharedArguments shared)
     {
-        var node = shared.CreateNodeArgument();
-        var availability = new Option<string?>("--availability")
-        {
-            Description =
-                "active: accept new tasks; pause: accept no new tasks; drain: also move the running tasks to other nodes",
-            HelpName = "WHAT",
-            CompletionSources = { "active", "pause", "drain" },
-        };
-        var labelAdd = new Option<string[]>("--label-add")
-        {
-            Description = "Add or update a label",
-            HelpName = "KEY=VALUE",
-        };
-        var labelRemove = new Option<string[]>("--label-rm") { Description = "Remove a label", HelpName = "KEY" };
-        var gpuSharing = new Option<int?>("--gpu-sharing")
-        {
-            Description =
-                "Let this many tasks use each GPU of the node at the same time (default 1). They are not isolated from each other",
-            HelpName = "N",
-        };
-        var name = new Option<string?>("--name") { Description = "Rename the node", HelpName = "NAME" };
-        var forgetClones = new Option<bool>("--forget-clones")
-        {
-            Description =
-                "Forget the machines that were refused because they have a copy of the node's data directory. If the node is off, such a machine takes its place",
-        };
-        return new Command("update", "Update the name, availability, labels and GPU sharing of a node")
-            .With(
-                node,
-                name,
-                availability,
-                labelAdd,
-                labelRemove,
-                gpuSharing,
-                forgetClones,
-                shared.Common.DryRun,
-                shared.Common.Quiet
-            )
+        var command = new Command("update", "Update the name, availability, labels and GPU sharing of a node");
+        var node = command.Declare(shared.CreateNodeArgument());
+        var name = command.AddText("--name", "NAME", "Rename the node");
+        var availability = command.Declare(
+            new Option<string?>("--availability")
+            {
+                Description =
+                    "active: accept new tasks; pause: accept no new tasks; drain: also move the running tasks to other nodes",
+                HelpName = "WHAT",
+                CompletionSources = { "active", "pause", "drain" },
+            }
+        );
+        var labelAdd = command.AddTexts("--label-add", "KEY=VALUE", "Add or update a label");
+        var labelRemove = command.AddTexts("--label-rm", "KEY", "Remove a label");
+        var gpuSharing = command.AddNumber(
+            "--gpu-sharing",
+            "N",
+            "Let this many tasks use each GPU of the node at the same time (default 1). They are not isolated from each other"
+        );
+        var forgetClones = command.AddFlag(
+            "--forget-clones",
+            "Forget the machines that were refused because they have a copy of the node's data directory. If the node is off, such a machine takes its place"
+        );
+        return command
+            .With(shared.Common.DryRun, shared.Common.Quiet)
             .WithAction(shared, async (context, ct) =>
             {
                 var request = new NodeUpdateRequest(

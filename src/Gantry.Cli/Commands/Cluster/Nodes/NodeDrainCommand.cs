@@ -13,30 +13,22 @@ internal static class NodeDrainCommand
 {
     public static Command Create(SharedArguments shared)
     {
-        var node = shared.CreateNodeArgument();
         var timeout = new TimeoutOption("The drain", minutes: 5);
-        var moveVolumes = new Option<bool>("--move-volumes")
-        {
-            Description = "First move the volumes that services need to other nodes, like 'gantry volume move'",
-        };
-        var force = new Option<bool>("--force")
-        {
-            Description =
-                "Drain the node even if services stop because no other node can run them, their data is on it, or a dependency is down",
-        };
-        return new Command(
+        var command = new Command(
             "drain",
             "Move all tasks off a node, and wait until none is left. The node gets no new tasks until 'gantry node uncordon'"
-        )
-            .With(
-                node,
-                moveVolumes,
-                force,
-                timeout.Option,
-                shared.Common.Detach,
-                shared.Common.DryRun,
-                shared.Common.Quiet
-            )
+        );
+        var node = command.Declare(shared.CreateNodeArgument());
+        var moveVolumes = command.AddFlag(
+            "--move-volumes",
+            "First move the volumes that services need to other nodes, like 'gantry volume move'"
+        );
+        var force = command.AddFlag(
+            "--force",
+            "Drain the node even if services stop because no other node can run them, their data is on it, or a dependency is down"
+        );
+        return command
+            .With(timeout.Option, shared.Common.Detach, shared.Common.DryRun, shared.Common.Quiet)
             .WithAction(shared, async (context, ct) =>
             {
                 var limit = timeout.GetTimeout(context);

@@ -11,14 +11,17 @@ internal static class NodeLabelCommand
 {
     public static Command Create(SharedArguments shared)
     {
-        var node = shared.CreateNodeArgument();
-        var labels = new Argument<string[]>("LABEL")
-        {
-            Description = "KEY=VALUE sets a label, KEY- removes it",
-            Arity = ArgumentArity.OneOrMore,
-        };
-        return new Command("label", "Set or remove labels of a node")
-            .With(node, labels, shared.Common.DryRun, shared.Common.Quiet)
+        var command = new Command("label", "Set or remove labels of a node");
+        var node = command.Declare(shared.CreateNodeArgument());
+        var labels = command.Declare(
+            new Argument<string[]>("LABEL")
+            {
+                Description = "KEY=VALUE sets a label, KEY- removes it",
+                Arity = ArgumentArity.OneOrMore,
+            }
+        );
+        return command
+            .With(shared.Common.DryRun, shared.Common.Quiet)
             .WithAction(shared, async (context, ct) =>
             {
                 NodeCommands.Print(

@@ -11,16 +11,17 @@ internal static class NodeRemovalCommands
 {
     public static Command CreateRm(SharedArguments shared)
     {
-        var nodes = SharedArguments.ToVariadic(shared.CreateNodeArgument());
-        var force = new Option<bool>("--force", "-f")
-        {
-            Description =
-                "Remove the nodes even if they run tasks or have the only copy of a volume's data. Tasks that need such a volume wait until you restore or reset it",
-        };
         var command = new Command(
             "rm",
             "Remove one or more nodes and revoke their certificates. The nodes must be down, or drained and without tasks"
-        ).With(nodes, force, shared.Common.DryRun, shared.Common.Quiet);
+        );
+        var nodes = command.Declare(SharedArguments.ToVariadic(shared.CreateNodeArgument()));
+        var force = command.AddFlag(
+            "--force",
+            "Remove the nodes even if they run tasks or have the only copy of a volume's data. Tasks that need such a volume wait until you restore or reset it",
+            "-f"
+        );
+        command.With(shared.Common.DryRun, shared.Common.Quiet);
         command.Aliases.Add("remove");
         return command.WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(
                 context,

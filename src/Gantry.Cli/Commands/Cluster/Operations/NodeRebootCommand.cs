@@ -10,13 +10,17 @@ internal static class NodeRebootCommand
 {
     public static Command Create(SharedArguments shared)
     {
-        var node = shared.CreateNodeArgument();
-        var force = new Option<bool>("--force")
-        {
-            Description = "Reboot even if services stop meanwhile, because their volumes are on the node",
-        };
-        return new Command("reboot", "Drain a node, reboot its machine, and make it available again. It needs systemd")
-            .With(node, force, shared.Common.Detach, shared.Common.DryRun)
+        var command = new Command(
+            "reboot",
+            "Drain a node, reboot its machine, and make it available again. It needs systemd"
+        );
+        var node = command.Declare(shared.CreateNodeArgument());
+        var force = command.AddFlag(
+            "--force",
+            "Reboot even if services stop meanwhile, because their volumes are on the node"
+        );
+        return command
+            .With(shared.Common.Detach, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var operation = await ChangeEffects.SendAsync(

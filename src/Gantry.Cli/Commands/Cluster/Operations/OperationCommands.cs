@@ -38,27 +38,24 @@ internal static class OperationCommands
 
     private static Command CreateLogs(SharedArguments shared)
     {
-        var id = CreateArgument(shared);
-        var follow = new Option<bool>("--follow", "-f")
+        var command = new Command("logs", "Show the output of an operation");
+        var id = command.Declare(CreateArgument(shared));
+        var follow = command.AddFlag(
+            "--follow",
+            "Follow the operation until it ends. Exits with 1 unless it succeeds",
+            "-f"
+        );
+        return command.WithAction(shared, async (context, ct) =>
         {
-            Description = "Follow the operation until it ends. Exits with 1 unless it succeeds",
-        };
-        return new Command("logs", "Show the output of an operation")
-            .With(id, follow)
-            .WithAction(shared, async (context, ct) =>
-            {
-                var operation = await context.Api.CallAsync(OperationApi.Get.Bind(context.Get(id)), ct);
-                if (context.Get(follow))
-                    await new OperationMonitor(context, operation.Batch) { Only = operation.Id }.FollowAsync(ct);
-                foreach (
-                    var line in operation
-                        .Output.Append(operation.Message)
-                        .OfType<string>()
-                        .Where(_ => !context.Get(follow))
-                )
-                    context.Printer.WriteLine(TerminalTextSanitizer.Sanitize(line));
-                return ExitCode.Ok;
-            });
+            var operation = await context.Api.CallAsync(OperationApi.Get.Bind(context.Get(id)), ct);
+            if (context.Get(follow))
+                await new OperationMonitor(context, operation.Batch) { Only = operation.Id }.FollowAsync(ct);
+            foreach (
+                var line in operation.Output.Append(operation.Message).OfType<string>().Where(_ => !context.Get(follow))
+            )
+                context.Printer.WriteLine(TerminalTextSanitizer.Sanitize(line));
+            return ExitCode.Ok;
+        });
     }
 
     private static Command CreateRetry(SharedArguments shared)

@@ -30,45 +30,38 @@ internal static class K3sCommands
 
     private static Command CreateCreate(SharedArguments shared)
     {
-        var name = new Argument<string>("NAME") { Description = "Name of the K3s cluster" };
-        var nodes = ResourceCommands.CreateNodesOption(
-            "Its nodes. The first one is the server, and the others are agents"
-        );
-        var isHighlyAvailable = new Option<bool>("--ha")
-        {
-            Description = "Make the first three nodes servers, with embedded etcd",
-        };
-        var version = new Option<string>("--version")
-        {
-            Description = "The release of K3s, for example v1.34.3+k3s1",
-            HelpName = "VERSION",
-            Required = true,
-        };
-        var checksums = new Option<string[]>("--sha256")
-        {
-            Description = "Checksum of the binary; repeat it for nodes of several architectures",
-            HelpName = "CHECKSUM",
-            Required = true,
-        };
-        var source = TextOption.Create(
-            "--source",
-            "URL of the binary, or its absolute path on each node (default: the release page of K3s)",
-            "URL|FILE"
-        );
-        return new Command(
+        var command = new Command(
             "create",
             "Install K3s on nodes, connected over the mesh. This was not run with K3s itself, only with a stand-in"
-        )
-            .With(
-                name,
-                nodes,
-                isHighlyAvailable,
-                version,
-                checksums,
-                source,
-                shared.Common.Detach,
-                shared.Common.DryRun
-            )
+        );
+        var name = command.AddArgument("NAME", "Name of the K3s cluster");
+        var nodes = command.Declare(
+            ResourceCommands.CreateNodesOption("Its nodes. The first one is the server, and the others are agents")
+        );
+        var isHighlyAvailable = command.AddFlag("--ha", "Make the first three nodes servers, with embedded etcd");
+        var version = command.Declare(
+            new Option<string>("--version")
+            {
+                Description = "The release of K3s, for example v1.34.3+k3s1",
+                HelpName = "VERSION",
+                Required = true,
+            }
+        );
+        var checksums = command.Declare(
+            new Option<string[]>("--sha256")
+            {
+                Description = "Checksum of the binary; repeat it for nodes of several architectures",
+                HelpName = "CHECKSUM",
+                Required = true,
+            }
+        );
+        var source = command.AddText(
+            "--source",
+            "URL|FILE",
+            "URL of the binary, or its absolute path on each node (default: the release page of K3s)"
+        );
+        return command
+            .With(shared.Common.Detach, shared.Common.DryRun)
             .WithAction(shared, (context, ct) =>
             {
                 var spec = new ResourceSpec(ResourceCommands.ParseNodes(context.Get(nodes)))

@@ -26,32 +26,35 @@ internal static class S3Commands
 
     private static Command CreateCreate(SharedArguments shared)
     {
-        var name = new Argument<string>("NAME") { Description = "Name of the S3 store and of its stack" };
-        var node = shared.CreateNodeFilter("The node that keeps the data");
-        node.Required = true;
-        var type = new Option<string?>("--type")
-        {
-            Description =
-                $"The server: {S3StoreOptions.SeaweedFS} or {S3StoreOptions.MinIO} (default: that of a kept volume, or {S3StoreOptions.SeaweedFS})",
-            HelpName = "TYPE",
-            CompletionSources = { S3StoreOptions.MinIO, S3StoreOptions.SeaweedFS },
-        };
-        var port = new Option<int?>("--port")
-        {
-            Description = $"Publish it on this port of 127.0.0.1 on every node (default {S3StoreOptions.DefaultPort})",
-            HelpName = "PORT",
-        };
-        var bucket = TextOption.Create(
-            "--bucket",
-            $"The bucket to create (default {S3StoreOptions.DefaultBucket})",
-            "NAME"
-        );
-        var image = TextOption.Create("--image", "Run this image instead of the default one of the type", "IMAGE");
-        return new Command(
+        var command = new Command(
             "create",
             "Deploy SeaweedFS or MinIO as a stack, with a volume, a generated access key and one bucket"
-        )
-            .With(name, node, type, port, bucket, image, shared.Common.Detach, shared.Common.DryRun)
+        );
+        var name = command.AddArgument("NAME", "Name of the S3 store and of its stack");
+        var node = command.Declare(shared.CreateNodeFilter("The node that keeps the data"));
+        var type = command.Declare(
+            new Option<string?>("--type")
+            {
+                Description =
+                    $"The server: {S3StoreOptions.SeaweedFS} or {S3StoreOptions.MinIO} (default: that of a kept volume, or {S3StoreOptions.SeaweedFS})",
+                HelpName = "TYPE",
+                CompletionSources = { S3StoreOptions.MinIO, S3StoreOptions.SeaweedFS },
+            }
+        );
+        var port = command.AddNumber(
+            "--port",
+            "PORT",
+            $"Publish it on this port of 127.0.0.1 on every node (default {S3StoreOptions.DefaultPort})"
+        );
+        var bucket = command.AddText(
+            "--bucket",
+            "NAME",
+            $"The bucket to create (default {S3StoreOptions.DefaultBucket})"
+        );
+        var image = command.AddText("--image", "IMAGE", "Run this image instead of the default one of the type");
+        node.Required = true;
+        return command
+            .With(shared.Common.Detach, shared.Common.DryRun)
             .WithAction(shared, (context, ct) =>
             {
                 var options = new S3StoreOptions(

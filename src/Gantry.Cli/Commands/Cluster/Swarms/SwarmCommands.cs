@@ -32,12 +32,13 @@ internal static class SwarmCommands
 
     private static Command CreateCreate(SharedArguments shared)
     {
-        var name = new Argument<string>("NAME") { Description = "Name of the Swarm" };
-        var nodes = ResourceCommands.CreateNodesOption(
-            "Its nodes. The first one is the manager, and the others are workers"
+        var command = new Command("create", "Create a Swarm from the engines of nodes, connected over the mesh");
+        var name = command.AddArgument("NAME", "Name of the Swarm");
+        var nodes = command.Declare(
+            ResourceCommands.CreateNodesOption("Its nodes. The first one is the manager, and the others are workers")
         );
-        return new Command("create", "Create a Swarm from the engines of nodes, connected over the mesh")
-            .With(name, nodes, shared.Common.Detach, shared.Common.DryRun)
+        return command
+            .With(shared.Common.Detach, shared.Common.DryRun)
             .WithAction(shared, (context, ct) =>
                 new ResourceClient(context, ResourceKind.Swarm).CreateAsync(
                     context.Get(name),

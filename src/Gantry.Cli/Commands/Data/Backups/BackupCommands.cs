@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Gantry.Backup.Archive;
 using Gantry.Cli.Client;
-using Gantry.Cli.Commands.Cluster.Administration;
 using Gantry.Cli.Commands.Apps.Projects;
+using Gantry.Cli.Commands.Cluster.Administration;
 using Gantry.Cli.Commands.Data.Volumes;
 using Gantry.Cli.Output;
 using Gantry.Client;
@@ -56,36 +56,37 @@ internal static class BackupCommands
 
     public static Command CreateRun(SharedArguments shared)
     {
-        var service = new Argument<string?>("NAME")
-        {
-            Description =
-                "A service, or a stack to save all its volumes at one moment (default: the state of the cluster, without volumes)",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
-        var noPin = new Option<bool>("--no-pin")
-        {
-            Description = "Let the backup of volumes expire like a scheduled one",
-        };
-        return new Command("run", "Run a scheduled backup now, wait for it to finish, and print its ID or location")
-            .With(service, noPin)
-            .WithAction(shared, async (context, ct) =>
+        var command = new Command(
+            "run",
+            "Run a scheduled backup now, wait for it to finish, and print its ID or location"
+        );
+        var service = command.Declare(
+            new Argument<string?>("NAME")
             {
-                var name = context.Get(service) is { } given
-                    ? (await new ProjectLocator(context, isChange: true).QualifyAsync(given, ct)).Name
-                    : BackupStatus.Cluster;
-                var first = await context.Api.CallAsync(
-                    BackupApi.Run.Bind(new RunBackupRequest(name, context.Get(noPin))),
-                    ct
+                Description =
+                    "A service, or a stack to save all its volumes at one moment (default: the state of the cluster, without volumes)",
+                Arity = ArgumentArity.ZeroOrOne,
+            }
+        );
+        var noPin = command.AddFlag("--no-pin", "Let the backup of volumes expire like a scheduled one");
+        return command.WithAction(shared, async (context, ct) =>
+        {
+            var name = context.Get(service) is { } given
+                ? (await new ProjectLocator(context, isChange: true).QualifyAsync(given, ct)).Name
+                : BackupStatus.Cluster;
+            var first = await context.Api.CallAsync(
+                BackupApi.Run.Bind(new RunBackupRequest(name, context.Get(noPin))),
+                ct
+            );
+            var names = first.Requested ?? [name];
+            var status = await WaitForBackupsAsync(context, names, ct);
+            PrintResults(context.Printer, status, names);
+            if (context.Get(service) is null)
+                context.Printer.WriteNote(
+                    "This backup has the cluster's state, but no volume. For those, run: gantry backup run STACK"
                 );
-                var names = first.Requested ?? [name];
-                var status = await WaitForBackupsAsync(context, names, ct);
-                PrintResults(context.Printer, status, names);
-                if (context.Get(service) is null)
-                    context.Printer.WriteNote(
-                        "This backup has the cluster's state, but no volume. For those, run: gantry backup run STACK"
-                    );
-                return ExitCode.Ok;
-            });
+            return ExitCode.Ok;
+        });
     }
 
     private static Task<ClusterStatus> WaitForBackupsAsync(
@@ -125,98 +126,95 @@ internal static class BackupCommands
 
     public static Command CreateKey(SharedArguments shared)
     {
-        var rotate = new Option<bool>("--rotate")
-        {
-            Description =
-                "Replace the key first. Within minutes, the stored backups open with the new key instead of the old one",
-        };
-        return new Command(
+        var command = new Command(
             "key",
             "Print the recovery key, which decrypts all backups of the cluster. Keep it outside the cluster, and apart from the backups"
-        )
-            .With(rotate)
-            .WithAction(shared, async (context, ct) =>
-            {
-                var request = context.Get(rotate) ? BackupApi.RotateRecoveryKey : BackupApi.ExportRecoveryKey;
-                var key = (await context.Api.CallAsync(request, ct)).Key;
-                context.Printer.WriteLine(key);
-                if (context.Get(rotate))
-                    await UpdateSavedKeyAsync(context, key, ct);
-                if (context.Get(rotate))
-                    context.Printer.WriteNote(
-                        "Keep the old key for the backups that you have downloaded, and for as long as 'gantry cluster status' lists others that need it."
-                    );
-                return ExitCode.Ok;
-            });
+        );
+        var rotate = command.AddFlag(
+            "--rotate",
+            "Replace the key first. Within minutes, the stored backups open with the new key instead of the old one"
+        );
+        return command.WithAction(shared, async (context, ct) =>
+        {
+            var request = context.Get(rotate) ? BackupApi.RotateRecoveryKey : BackupApi.ExportRecoveryKey;
+            var key = (await context.Api.CallAsync(request, ct)).Key;
+            context.Printer.WriteLine(key);
+            if (context.Get(rotate))
+                await UpdateSavedKeyAsync(context, key, ct);
+            if (context.Get(rotate))
+                context.Printer.WriteNote(
+                    "Keep the old key for the backups that you have downloaded, and for as long as 'gantry cluster status' lists others that need it."
+                );
+            return ExitCode.Ok;
+        });
     }
 
     public static Command CreateConfigure(SharedArguments shared)
     {
-        var schedule = TextOption.Create(
+        var command = new Command("configure", "Change the schedule, retention and storage of backups");
+        var schedule = command.AddText(
             "--schedule",
-            "When to back up the cluster: a cron expression in UTC, or 'off' (default: once an hour)",
-            "CRON"
+            "CRON",
+            "When to back up the cluster: a cron expression in UTC, or 'off' (default: once an hour)"
         );
-        var keep = new Option<int?>("--keep")
-        {
-            Description = $"Number of cluster backups to keep (default {BackupSettings.DefaultKeep})",
-            HelpName = "COUNT",
-        };
-        var s3 = TextOption.Create(
-            "--s3",
-            "Upload cluster and volume backups to s3://BUCKET/PREFIX, or 'off'. The manager tests and stores the access key",
-            "URL"
+        var keep = command.AddNumber(
+            "--keep",
+            "COUNT",
+            $"Number of cluster backups to keep (default {BackupSettings.DefaultKeep})"
         );
-        var volumes = TextOption.Create(
+        var volumes = command.AddText(
             "--volumes",
-            "When to back up the volumes that no x-gantry.backup saves, with a short pause: a cron expression in UTC, or 'off' (default: local volumes, at 03:00)",
-            "CRON"
+            "CRON",
+            "When to back up the volumes that no x-gantry.backup saves, with a short pause: a cron expression in UTC, or 'off' (default: local volumes, at 03:00)"
         );
-        var rate = TextOption.Create(
+        var rate = command.AddText(
             "--rate-limit",
-            "Bytes a second that each volume backup may upload, such as 10m; 0 for no limit (default)",
-            "SIZE"
+            "SIZE",
+            "Bytes a second that each volume backup may upload, such as 10m; 0 for no limit (default)"
         );
-        var endpoint = VolumeBackupCommands.CreateEndpointOption();
-        return new Command("configure", "Change the schedule, retention and storage of backups")
-            .With(schedule, keep, volumes, rate, s3, endpoint)
-            .WithAction(shared, async (context, ct) =>
+        var s3 = command.AddText(
+            "--s3",
+            "URL",
+            "Upload cluster and volume backups to s3://BUCKET/PREFIX, or 'off'. The manager tests and stores the access key"
+        );
+        var endpoint = command.Declare(VolumeBackupCommands.CreateEndpointOption());
+        return command.WithAction(shared, async (context, ct) =>
+        {
+            var request = new BackupSettingsRequest(
+                context.Get(schedule),
+                context.Get(keep),
+                RemoveS3: context.Get(s3) == BackupSettings.Off,
+                VolumeSchedule: context.Get(volumes),
+                UploadBytesPerSecond: context.Get(rate) is not { } size
+                    ? null
+                    : ByteSizeParser.Parse(size)
+                        ?? throw CliException.CreateUsageError(
+                            $"--rate-limit must be a size such as 10m, but it is '{size}'."
+                        )
+            );
+            if (context.Get(s3) is { } url and not BackupSettings.Off)
             {
-                var request = new BackupSettingsRequest(
-                    context.Get(schedule),
-                    context.Get(keep),
-                    RemoveS3: context.Get(s3) == BackupSettings.Off,
-                    VolumeSchedule: context.Get(volumes),
-                    UploadBytesPerSecond: context.Get(rate) is not { } size
-                        ? null
-                        : ByteSizeParser.Parse(size)
-                            ?? throw CliException.CreateUsageError(
-                                $"--rate-limit must be a size such as 10m, but it is '{size}'."
-                            )
+                var (location, credentials) = S3Environment.Read(
+                    url,
+                    context.Get(endpoint),
+                    context.Environment.Variable
                 );
-                if (context.Get(s3) is { } url and not BackupSettings.Off)
-                {
-                    var (location, credentials) = S3Environment.Read(
-                        url,
-                        context.Get(endpoint),
-                        context.Environment.Variable
-                    );
-                    request = request with { S3 = location, Credentials = credentials };
-                }
-                else if (context.IsGiven(endpoint))
-                {
-                    throw CliException.CreateUsageError("--endpoint-url needs --s3 with a URL.");
-                }
+                request = request with { S3 = location, Credentials = credentials };
+            }
+            else if (context.IsGiven(endpoint))
+            {
+                throw CliException.CreateUsageError("--endpoint-url needs --s3 with a URL.");
+            }
 
-                if (request == new BackupSettingsRequest())
-                    throw CliException.CreateUsageError(
-                        "No changes given.",
-                        "Run gantry backup configure --help to see the options."
-                    );
-                await context.Api.SendAsync(BackupApi.Configure.Bind(request), ct);
-                ClusterStatusCommand.Print(context, await ClusterStatusCommand.ReadAsync(context, ct));
-                return ExitCode.Ok;
-            });
+            if (request == new BackupSettingsRequest())
+                throw CliException.CreateUsageError(
+                    "No changes given.",
+                    "Run gantry backup configure --help to see the options."
+                );
+            await context.Api.SendAsync(BackupApi.Configure.Bind(request), ct);
+            ClusterStatusCommand.Print(context, await ClusterStatusCommand.ReadAsync(context, ct));
+            return ExitCode.Ok;
+        });
     }
 
     // A restore would otherwise find only the old key there.

@@ -14,46 +14,35 @@ internal static class BackupRestoreCommands
 {
     public static Command CreateRestore(SharedArguments shared)
     {
-        var name = new Argument<string>("NAME")
-        {
-            Description = "ID of a backup, or full name of a volume, a service or a stack",
-        };
-        var at = TextOption.Create(
-            "--at",
-            "Use the newest backups from this time or before: an age such as 2h, or a time such as 2026-01-31T12:00:00Z",
-            "TIME"
-        );
-        var newName = TextOption.Create(
-            "--as",
-            "Restore into a new volume of this name. For a stack or several volumes, the name of the stack that gets the data",
-            "NAME"
-        );
-        var path = TextOption.Create(
-            "--path",
-            "Restore only this file or folder of a volume. Its services restart only if it exists there",
-            "PATH"
-        );
-        var node = shared.CreateNodeFilter("Node to restore to (default: the one with the current data)");
-        var copySecrets = new Option<bool>("--copy-secrets")
-        {
-            Description = "With --as, also give that stack the generated secrets that the data needs",
-        };
-        return new Command(
+        var command = new Command(
             "restore",
             "Restore volumes from their backups. Their services restart, and the data that is replaced becomes a kept copy"
-        )
-            .With(
-                name,
-                at,
-                newName,
-                path,
-                node,
-                copySecrets,
-                shared.Common.Accept,
-                shared.Common.Yes,
-                shared.Common.DryRun,
-                shared.Common.Detach
-            )
+        );
+        var name = command.AddArgument("NAME", "ID of a backup, or full name of a volume, a service or a stack");
+        var at = command.AddText(
+            "--at",
+            "TIME",
+            "Use the newest backups from this time or before: an age such as 2h, or a time such as 2026-01-31T12:00:00Z"
+        );
+        var newName = command.AddText(
+            "--as",
+            "NAME",
+            "Restore into a new volume of this name. For a stack or several volumes, the name of the stack that gets the data"
+        );
+        var path = command.AddText(
+            "--path",
+            "PATH",
+            "Restore only this file or folder of a volume. Its services restart only if it exists there"
+        );
+        var node = command.Declare(
+            shared.CreateNodeFilter("Node to restore to (default: the one with the current data)")
+        );
+        var copySecrets = command.AddFlag(
+            "--copy-secrets",
+            "With --as, also give that stack the generated secrets that the data needs"
+        );
+        return command
+            .With(shared.Common.Accept, shared.Common.Yes, shared.Common.DryRun, shared.Common.Detach)
             .WithAction(shared, (context, ct) =>
             {
                 var time = TimeOptionParser.ParsePointInTime("--at", context.Get(at), context.Time.GetUtcNow());
@@ -88,15 +77,18 @@ internal static class BackupRestoreCommands
 
     public static Command CreateFailover(SharedArguments shared)
     {
-        var volume = shared.CreateVolumeArgument();
-        var node = shared.CreateNodeFilter(
-            "Node that takes over (default: the one with the standby copy, or one that can run the services)"
-        );
-        return new Command(
+        var command = new Command(
             "failover",
             "Replace the lost data of a volume with its standby copy, or else its newest backup. The writes since then are lost"
-        )
-            .With(volume, node, shared.Common.Yes, shared.Common.DryRun, shared.Common.Detach)
+        );
+        var volume = command.Declare(shared.CreateVolumeArgument());
+        var node = command.Declare(
+            shared.CreateNodeFilter(
+                "Node that takes over (default: the one with the standby copy, or one that can run the services)"
+            )
+        );
+        return command
+            .With(shared.Common.Yes, shared.Common.DryRun, shared.Common.Detach)
             .WithAction(shared, (context, ct) =>
                 RunAsync(
                     context,
@@ -113,43 +105,44 @@ internal static class BackupRestoreCommands
 
     public static Command CreateCat(SharedArguments shared)
     {
-        var name = new Argument<string>("NAME")
-        {
-            Description = "ID of a backup, or full name of a volume or a service for its newest one",
-        };
-        var path = new Argument<string?>("PATH")
-        {
-            Description = "Path in the volume (default: the dump)",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
-        return new Command(
+        var command = new Command(
             "cat",
             "Write the dump or one file of a backup to standard output, or a folder as a tar archive"
-        )
-            .With(name, path)
-            .WithAction(shared, async (context, ct) =>
+        );
+        var name = command.AddArgument(
+            "NAME",
+            "ID of a backup, or full name of a volume or a service for its newest one"
+        );
+        var path = command.Declare(
+            new Argument<string?>("PATH")
             {
-                await using var answer = await context.Api.OpenAsync(
-                    BackupApi.ReadFile.Bind(context.Get(name)).WithQuery("path", context.Get(path)),
-                    ct
+                Description = "Path in the volume (default: the dump)",
+                Arity = ArgumentArity.ZeroOrOne,
+            }
+        );
+        return command.WithAction(shared, async (context, ct) =>
+        {
+            await using var answer = await context.Api.OpenAsync(
+                BackupApi.ReadFile.Bind(context.Get(name)).WithQuery("path", context.Get(path)),
+                ct
+            );
+            if (answer.FindHeader(BackupApi.OtherLineageHeader) is { } backup)
+                context.Printer.WriteWarning($"Backup {backup} is of another lineage than the current data.");
+            try
+            {
+                await answer.Body.CopyToAsync(context.Environment.OutBytes, ct);
+            }
+            catch (IOException ex) when (ex is HttpIOException || ex.InnerException is not null)
+            {
+                throw new CliException(
+                    ExitCode.Error,
+                    $"The output is incomplete: {ex.Message}",
+                    "Test the backup with 'gantry backup verify'."
                 );
-                if (answer.FindHeader(BackupApi.OtherLineageHeader) is { } backup)
-                    context.Printer.WriteWarning($"Backup {backup} is of another lineage than the current data.");
-                try
-                {
-                    await answer.Body.CopyToAsync(context.Environment.OutBytes, ct);
-                }
-                catch (IOException ex) when (ex is HttpIOException || ex.InnerException is not null)
-                {
-                    throw new CliException(
-                        ExitCode.Error,
-                        $"The output is incomplete: {ex.Message}",
-                        "Test the backup with 'gantry backup verify'."
-                    );
-                }
+            }
 
-                return ExitCode.Ok;
-            });
+            return ExitCode.Ok;
+        });
     }
 
     /// <param name="createRequest">Gets null for the dry run, and then its result.</param>

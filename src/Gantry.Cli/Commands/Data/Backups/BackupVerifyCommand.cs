@@ -15,46 +15,44 @@ internal static class BackupVerifyCommand
 {
     public static Command Create(SharedArguments shared)
     {
-        var backup = new Argument<string>("BACKUP")
-        {
-            Description =
-                "Full name of a service, 'cluster', or one backup of the cluster: a file, s3://BUCKET/KEY, or - for standard input",
-        };
-        var keyFile = TextOption.Create(
-            "--recovery-key-file",
-            "For a backup of the cluster: file with the recovery key. Without it, only the checksum is compared",
-            "FILE"
-        );
-        var endpoint = VolumeBackupCommands.CreateEndpointOption();
-        return new Command(
+        var command = new Command(
             "verify",
             "Restore the newest backup of a service or the cluster as a test. For a file, check without a server that it is intact, and that the key decrypts it"
-        )
-            .With(backup, keyFile, endpoint)
-            .WithAction(shared, async (context, ct) =>
-            {
-                var name = context.Get(backup);
-                var isName =
-                    name == BackupStatus.Cluster
-                    || (
-                        name.Contains('_')
-                        && !name.Contains('/')
-                        && !name.EndsWith(ClusterArchive.Extension, StringComparison.Ordinal)
-                    );
-                if (isName && !context.IsGiven(keyFile) && !context.IsGiven(endpoint))
-                    return await DrillAsync(context, name, ct);
-                var archive = await new BackupLocation(
-                    name,
-                    context.Get(endpoint),
-                    context.Environment
-                ).ReadClusterArchiveAsync(ct);
-                Print(
-                    context.Printer,
-                    archive.Manifest,
-                    context.Get(keyFile) is { } path ? archive.Decrypt(RecoveryKey.ReadFile(path)) : null
+        );
+        var backup = command.AddArgument(
+            "BACKUP",
+            "Full name of a service, 'cluster', or one backup of the cluster: a file, s3://BUCKET/KEY, or - for standard input"
+        );
+        var keyFile = command.AddText(
+            "--recovery-key-file",
+            "FILE",
+            "For a backup of the cluster: file with the recovery key. Without it, only the checksum is compared"
+        );
+        var endpoint = command.Declare(VolumeBackupCommands.CreateEndpointOption());
+        return command.WithAction(shared, async (context, ct) =>
+        {
+            var name = context.Get(backup);
+            var isName =
+                name == BackupStatus.Cluster
+                || (
+                    name.Contains('_')
+                    && !name.Contains('/')
+                    && !name.EndsWith(ClusterArchive.Extension, StringComparison.Ordinal)
                 );
-                return ExitCode.Ok;
-            });
+            if (isName && !context.IsGiven(keyFile) && !context.IsGiven(endpoint))
+                return await DrillAsync(context, name, ct);
+            var archive = await new BackupLocation(
+                name,
+                context.Get(endpoint),
+                context.Environment
+            ).ReadClusterArchiveAsync(ct);
+            Print(
+                context.Printer,
+                archive.Manifest,
+                context.Get(keyFile) is { } path ? archive.Decrypt(RecoveryKey.ReadFile(path)) : null
+            );
+            return ExitCode.Ok;
+        });
     }
 
     private static async Task<int> DrillAsync(CommandContext context, string name, CancellationToken ct)

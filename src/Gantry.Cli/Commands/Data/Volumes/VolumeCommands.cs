@@ -93,20 +93,14 @@ internal static class VolumeCommands
 
     private static Command CreateLs(SharedArguments shared)
     {
-        var size = CreateSizeOption();
-        var isShared = new Option<bool>("--shared")
-        {
-            Description = "List the shared volumes, with the state of their exports",
-        };
-        return SharedArguments
-            .CreateListCommand("List volumes")
-            .WithListOptions(shared, canWatch: true)
-            .With(size, isShared)
-            .WithAction(shared, (context, ct) => context.Get(size) && context.Get(isShared)
-                    ? throw CliException.CreateUsageError("--size cannot be used with --shared.")
-                : context.Get(size) ? ListSizesAsync(context, ct)
-                : context.Get(isShared) ? ResourceCommands.ListAsync(context, ResourceKind.Volume, ct)
-                : context.ListAsync(VolumeApi.List, () => DefineTable(isMeasured: false), ct));
+        var command = SharedArguments.CreateListCommand("List volumes").WithListOptions(shared, canWatch: true);
+        var size = command.Declare(CreateSizeOption());
+        var isShared = command.AddFlag("--shared", "List the shared volumes, with the state of their exports");
+        return command.WithAction(shared, (context, ct) => context.Get(size) && context.Get(isShared)
+                ? throw CliException.CreateUsageError("--size cannot be used with --shared.")
+            : context.Get(size) ? ListSizesAsync(context, ct)
+            : context.Get(isShared) ? ResourceCommands.ListAsync(context, ResourceKind.Volume, ct)
+            : context.ListAsync(VolumeApi.List, () => DefineTable(isMeasured: false), ct));
     }
 
     private static async Task<int> ListSizesAsync(CommandContext context, CancellationToken ct)

@@ -12,30 +12,23 @@ internal static class VolumeCreateCommand
 {
     public static Command Create(SharedArguments shared)
     {
-        var name = new Argument<string>("VOLUME") { Description = "Name of the volume" };
-        var driver = new Option<string?>("--driver", "-d")
-        {
-            Description = "Volume driver (default local)",
-            HelpName = "DRIVER",
-        };
-        var options = new Option<string[]>("--opt", "-o")
-        {
-            Description = "Set an option of the driver",
-            HelpName = "KEY=VALUE",
-        };
-        var labels = LabelOption.Create();
-        var isShared = new Option<bool>("--shared")
-        {
-            Description = "Export it from --node with NFS, so that tasks on all nodes can mount it",
-        };
-        var node = shared.CreateNodeFilter("With --shared: the node that keeps the data");
-        var folder = TextOption.Create(
-            "--folder",
-            "With --shared: the folder to export, below the node's --shared-dir (default: the name of the volume)",
-            "PATH"
+        var command = new Command("create", "Create a volume that services and stacks can share");
+        var name = command.AddArgument("VOLUME", "Name of the volume");
+        var driver = command.AddText("--driver", "DRIVER", "Volume driver (default local)", "-d");
+        var options = command.AddTexts("--opt", "KEY=VALUE", "Set an option of the driver", "-o");
+        var labels = command.Declare(LabelOption.Create());
+        var isShared = command.AddFlag(
+            "--shared",
+            "Export it from --node with NFS, so that tasks on all nodes can mount it"
         );
-        return new Command("create", "Create a volume that services and stacks can share")
-            .With(name, driver, options, labels, isShared, node, folder, shared.Common.DryRun)
+        var node = command.Declare(shared.CreateNodeFilter("With --shared: the node that keeps the data"));
+        var folder = command.AddText(
+            "--folder",
+            "PATH",
+            "With --shared: the folder to export, below the node's --shared-dir (default: the name of the volume)"
+        );
+        return command
+            .With(shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 Option[] excluded = context.Get(isShared) ? [driver, options, labels] : [node, folder];

@@ -14,12 +14,14 @@ internal sealed class BundleLoadCommand(CommandContext context, BundleFileReader
 {
     public static Command Create(SharedArguments shared)
     {
-        var file = new Argument<string>("FILE") { Description = "A file of 'gantry bundle create'" };
-        var allowEmpty = AllowEmptyVolumesOption.Create();
-        return new Command("load", "Verify a bundle, store its images in the cluster's registry, and deploy its stack")
-            .With(file, allowEmpty, shared.Common.Yes)
-            .With(shared.Common.FileAnswers)
-            .With(shared.Common.Accept)
+        var command = new Command(
+            "load",
+            "Verify a bundle, store its images in the cluster's registry, and deploy its stack"
+        );
+        var file = command.AddArgument("FILE", "A file of 'gantry bundle create'");
+        var allowEmpty = command.Declare(AllowEmptyVolumesOption.Create());
+        return command
+            .With(shared.Common.Yes, shared.Common.FileAnswers, shared.Common.Accept)
             .WithChangeOptions(shared)
             .WithAction(shared, async (context, ct) =>
             {

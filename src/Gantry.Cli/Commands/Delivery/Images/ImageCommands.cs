@@ -80,19 +80,24 @@ internal static class ImageCommands
 
     private static Command CreatePush(SharedArguments shared)
     {
-        var images = new Argument<string[]>("IMAGE")
-        {
-            Description = "Name or ID of an image in Docker on this machine",
-            Arity = ArgumentArity.OneOrMore,
-        };
-        var node = shared.CreateNodeFilter(
-            "Node that receives the images (default: one with an earlier version, or else the one with the most free disk space)"
-        );
-        return new Command(
+        var command = new Command(
             "push",
             "Send images from this machine to the cluster: to its registry if the name begins with gantry.internal or a manager's address, otherwise to a node. Nodes copy them from there when they need them"
-        )
-            .With(images, node, shared.Common.Quiet)
+        );
+        var images = command.Declare(
+            new Argument<string[]>("IMAGE")
+            {
+                Description = "Name or ID of an image in Docker on this machine",
+                Arity = ArgumentArity.OneOrMore,
+            }
+        );
+        var node = command.Declare(
+            shared.CreateNodeFilter(
+                "Node that receives the images (default: one with an earlier version, or else the one with the most free disk space)"
+            )
+        );
+        return command
+            .With(shared.Common.Quiet)
             .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(
                     context,
                     context.Get(images),

@@ -17,15 +17,16 @@ internal static class RegistryCommands
 
     private static Command CreateLogin(SharedArguments shared)
     {
-        var host = new Argument<string>("HOST") { Description = "Registry as HOST[:PORT], for example ghcr.io" };
-        var username = new Option<string?>("--username", "-u") { Description = "Username", HelpName = "NAME" };
-        var passwordStdin = new Option<bool>("--password-stdin")
-        {
-            Description = "Read the password from standard input",
-        };
-        var labels = LabelOption.CreateReplacing("login");
-        return new Command("login", "Log in to a registry and store the login, encrypted, for the whole cluster")
-            .With(host, username, passwordStdin, labels, shared.Common.DryRun)
+        var command = new Command(
+            "login",
+            "Log in to a registry and store the login, encrypted, for the whole cluster"
+        );
+        var host = command.AddArgument("HOST", "Registry as HOST[:PORT], for example ghcr.io");
+        var username = command.AddText("--username", "NAME", "Username", "-u");
+        var passwordStdin = command.AddFlag("--password-stdin", "Read the password from standard input");
+        var labels = command.Declare(LabelOption.CreateReplacing("login"));
+        return command
+            .With(shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var name = context.Get(username)

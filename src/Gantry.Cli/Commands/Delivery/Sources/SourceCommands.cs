@@ -43,12 +43,11 @@ internal static class SourceCommands
 
     private static Command CreateSync(SharedArguments shared)
     {
-        var stack = CreateStackArgument(shared);
-        var rebuild = new Option<bool>("--rebuild") { Description = "Build its images again, without the cache" };
-        return new Command("sync", "Deploy the newest commit now, even if it was refused or rolled back before")
-            .With(stack, rebuild)
-            .With(shared.Common.Accept)
-            .With(shared.Common.FileAnswers)
+        var command = new Command("sync", "Deploy the newest commit now, even if it was refused or rolled back before");
+        var stack = command.Declare(CreateStackArgument(shared));
+        var rebuild = command.AddFlag("--rebuild", "Build its images again, without the cache");
+        return command
+            .With(shared.Common.Accept, shared.Common.FileAnswers)
             .WithChangeOptions(shared)
             .WithAction(shared, (context, ct) =>
                 new ChangeSubmitter(context) { Fetches = true }.RunAsync(

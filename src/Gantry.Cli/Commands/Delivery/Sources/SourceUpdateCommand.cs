@@ -14,49 +14,44 @@ internal static class SourceUpdateCommand
     public static Command Create(SharedArguments shared, Argument<string> stack)
     {
         var git = new GitOptions();
-        var files = CreateList("--file", "Compose file, in place of the present ones", "FILE");
-        files.Aliases.Add("-f");
-        var envFiles = CreateList("--env-file", "File with variables, in place of the present ones", "FILE");
-        var profiles = CreateList("--profile", "Compose profile, in place of the present ones", "NAME");
-        var allowRemove = CreateList("--allow-rm", "Allow rule to remove", "FIELD=VALUE");
-        var folder = TextOption.Create("--project-directory", "Base directory for relative paths", "FOLDER");
-        var prune = new Option<bool>("--prune")
-        {
-            Description = "Remove services that a commit no longer has; --prune=false keeps them",
-        };
-        var strict = new Option<bool>("--strict")
-        {
-            Description = "Refuse commits that have warnings; --strict=false accepts them",
-        };
-        var acceptImages = new Option<bool>("--accept-images")
-        {
-            Description = "Declare that the running images match their changed build contexts",
-        };
-        var previews = TextOption.Create(
-            "--previews",
-            "Give each branch that matches, such as 'feature/*', a stack of its own; '' deletes all previews",
-            "PATTERN"
-        );
-        var previewDomain = TextOption.Create(
-            "--preview-domain",
-            "Domain below which each preview gets its host",
-            "DOMAIN"
-        );
-        var previewLimit = new Option<int?>("--preview-limit")
-        {
-            Description = $"Most previews at one time (default {PreviewSettings.DefaultLimit})",
-            HelpName = "COUNT",
-        };
-
-        return new Command(
+        var command = new Command(
             "update",
             "Change single settings of a source, such as its token. An empty name or path restores the default"
-        )
-            .With(stack)
-            .With(git.Settings)
-            .With(shared.Common.FileAnswers)
-            .With(allowRemove, files, envFiles, profiles, folder, prune, strict, acceptImages, shared.Common.Accept)
-            .With(previews, previewDomain, previewLimit, shared.Common.Yes)
+        ).With(stack, git.Settings, shared.Common.FileAnswers);
+        var allowRemove = command.Declare(CreateList("--allow-rm", "Allow rule to remove", "FIELD=VALUE"));
+        var files = command.Declare(CreateList("--file", "Compose file, in place of the present ones", "FILE"));
+        var envFiles = command.Declare(
+            CreateList("--env-file", "File with variables, in place of the present ones", "FILE")
+        );
+        var profiles = command.Declare(
+            CreateList("--profile", "Compose profile, in place of the present ones", "NAME")
+        );
+        var folder = command.AddText("--project-directory", "FOLDER", "Base directory for relative paths");
+        var prune = command.AddFlag("--prune", "Remove services that a commit no longer has; --prune=false keeps them");
+        var strict = command.AddFlag("--strict", "Refuse commits that have warnings; --strict=false accepts them");
+        var acceptImages = command.AddFlag(
+            "--accept-images",
+            "Declare that the running images match their changed build contexts"
+        );
+        command.With(shared.Common.Accept);
+        var previews = command.AddText(
+            "--previews",
+            "PATTERN",
+            "Give each branch that matches, such as 'feature/*', a stack of its own; '' deletes all previews"
+        );
+        var previewDomain = command.AddText(
+            "--preview-domain",
+            "DOMAIN",
+            "Domain below which each preview gets its host"
+        );
+        var previewLimit = command.AddNumber(
+            "--preview-limit",
+            "COUNT",
+            $"Most previews at one time (default {PreviewSettings.DefaultLimit})"
+        );
+        files.Aliases.Add("-f");
+        return command
+            .With(shared.Common.Yes)
             .WithChangeOptions(shared)
             .WithAction(shared, async (context, ct) =>
             {

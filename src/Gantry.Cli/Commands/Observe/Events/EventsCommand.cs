@@ -18,27 +18,26 @@ internal static class EventsCommand
 
     public static Command Create(SharedArguments shared)
     {
-        var since = new Option<string?>("--since")
-        {
-            Description =
-                "Only show events since this time, for example 2026-01-31T12:00:00Z, or 10m for ten minutes ago",
-            HelpName = "TIME",
-        };
-        var until = new Option<string?>("--until")
-        {
-            Description =
-                "Only show events before this time, for example 2026-01-31T12:00:00Z, or 10m for ten minutes ago",
-            HelpName = "TIME",
-        };
-        var stack = shared.CreateStackFilter("Only show events of this stack");
-        var limit = new Option<int?>("--limit", "-n")
-        {
-            Description = "Only show the newest events, up to this number (default 100)",
-            HelpName = "N",
-        };
-        var follow = new Option<bool>("--follow", "-f") { Description = "Keep running and show new events" };
-        return new Command("events", "Show cluster events") { Aliases = { "event" } }
-            .With(since, until, stack, limit, follow)
+        var command = new Command("events", "Show cluster events") { Aliases = { "event" } };
+        var since = command.AddText(
+            "--since",
+            "TIME",
+            "Only show events since this time, for example 2026-01-31T12:00:00Z, or 10m for ten minutes ago"
+        );
+        var until = command.AddText(
+            "--until",
+            "TIME",
+            "Only show events before this time, for example 2026-01-31T12:00:00Z, or 10m for ten minutes ago"
+        );
+        var stack = command.Declare(shared.CreateStackFilter("Only show events of this stack"));
+        var limit = command.AddNumber(
+            "--limit",
+            "N",
+            "Only show the newest events, up to this number (default 100)",
+            "-n"
+        );
+        var follow = command.AddFlag("--follow", "Keep running and show new events", "-f");
+        return command
             .WithListOptions(shared, canWatch: true, filter: shared.Common.LongFilter)
             .WithAction(shared, (context, ct) =>
             {

@@ -20,26 +20,34 @@ internal static class MonitorCommands
 
     private static Command CreateInit(SharedArguments shared)
     {
-        var directory = new Option<string?>("--dir")
-        {
-            Description = "Directory for the files of the stack. Existing files are kept (default ./monitor)",
-            HelpName = "DIR",
-        };
-        var registry = new Option<string?>("--registry")
-        {
-            Description = "Pull all images from this mirror, for example registry.example.com/mirror",
-            HelpName = "PREFIX",
-        };
-        var reset = new Option<bool>("--reset")
-        {
-            Description = "Deploy although files are missing, or the stack was last deployed from other files",
-        };
-        return new Command(
+        var command = new Command(
             "init",
             "Write the files of the monitor stack, and deploy it. With --dry-run, print its compose file"
-        )
-            .With(directory, registry, reset, shared.Common.Yes, shared.Common.Detach, shared.Common.DryRun)
-            .With(shared.Common.Timeout.Option, shared.Common.Progress, shared.Common.Accept, shared.Common.Verbose)
+        );
+        var directory = command.AddText(
+            "--dir",
+            "DIR",
+            "Directory for the files of the stack. Existing files are kept (default ./monitor)"
+        );
+        var registry = command.AddText(
+            "--registry",
+            "PREFIX",
+            "Pull all images from this mirror, for example registry.example.com/mirror"
+        );
+        var reset = command.AddFlag(
+            "--reset",
+            "Deploy although files are missing, or the stack was last deployed from other files"
+        );
+        return command
+            .With(
+                shared.Common.Yes,
+                shared.Common.Detach,
+                shared.Common.DryRun,
+                shared.Common.Timeout.Option,
+                shared.Common.Progress,
+                shared.Common.Accept,
+                shared.Common.Verbose
+            )
             .WithAction(shared, (context, ct) =>
             {
                 var path = Path.GetFullPath(

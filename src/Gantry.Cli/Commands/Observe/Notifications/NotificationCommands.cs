@@ -32,31 +32,26 @@ internal static class NotificationCommands
 
     private static Command CreateAdd(SharedArguments shared)
     {
-        var name = new Argument<string>("NAME") { Description = "Name of the channel" };
-        var url = new Argument<string>("URL")
-        {
-            Description = "Address of the receiver; - reads it from standard input",
-        };
-        var type = new Option<string>("--type")
-        {
-            Description = "webhook (default), slack, ntfy, mail or heartbeat",
-            HelpName = "TYPE",
-            DefaultValueFactory = _ => ChannelTarget.Webhook,
-        };
-        var stacks = new Option<string[]>("--stack")
-        {
-            Description = "Only send alerts that affect this stack; can be repeated",
-            HelpName = "STACK",
-        };
-        var from = new Option<string?>("--from") { Description = "Sender of mail", HelpName = "ADDRESS" };
-        var to = new Option<string[]>("--to")
-        {
-            Description = "Recipient of mail; can be repeated",
-            HelpName = "ADDRESS",
-        };
-        var labels = LabelOption.Create();
-        return new Command("add", "Add or replace a channel. For a webhook, print the secret that signs its messages")
-            .With(name, url, type, stacks, from, to, labels, shared.Common.DryRun)
+        var command = new Command(
+            "add",
+            "Add or replace a channel. For a webhook, print the secret that signs its messages"
+        );
+        var name = command.AddArgument("NAME", "Name of the channel");
+        var url = command.AddArgument("URL", "Address of the receiver; - reads it from standard input");
+        var type = command.Declare(
+            new Option<string>("--type")
+            {
+                Description = "webhook (default), slack, ntfy, mail or heartbeat",
+                HelpName = "TYPE",
+                DefaultValueFactory = _ => ChannelTarget.Webhook,
+            }
+        );
+        var stacks = command.AddTexts("--stack", "STACK", "Only send alerts that affect this stack; can be repeated");
+        var from = command.AddText("--from", "ADDRESS", "Sender of mail");
+        var to = command.AddTexts("--to", "ADDRESS", "Recipient of mail; can be repeated");
+        var labels = command.Declare(LabelOption.Create());
+        return command
+            .With(shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var request = new AddChannelRequest(

@@ -21,13 +21,14 @@ internal static class SilenceCommands
 
     private static Command CreateAdd(SharedArguments shared)
     {
-        var subject = new Argument<string>("SUBJECT")
-        {
-            Description = "A node, a stack, the full name of a service, a certificate, or all",
-        };
-        var duration = new Option<string?>("--for") { Description = "How long (default 1h)", HelpName = "DURATION" };
-        return new Command("add", "Hold back new alerts. Those that outlast the silence are sent when it ends")
-            .With(subject, duration, shared.Common.DryRun)
+        var command = new Command("add", "Hold back new alerts. Those that outlast the silence are sent when it ends");
+        var subject = command.AddArgument(
+            "SUBJECT",
+            "A node, a stack, the full name of a service, a certificate, or all"
+        );
+        var duration = command.AddText("--for", "DURATION", "How long (default 1h)");
+        return command
+            .With(shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var silence = await context.ChangeAsync(

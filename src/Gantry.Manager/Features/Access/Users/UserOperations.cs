@@ -3,13 +3,13 @@ using System.Text.RegularExpressions;
 using Gantry.Compose.Mapping;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Users;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Access.Users;
 

@@ -1,9 +1,9 @@
-using Gantry.Orchestration.Allocate;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
+using Gantry.Orchestration.Allocate;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Administration;
 
@@ -14,9 +14,14 @@ internal static class ClusterItemMapper
     public static ClusterItem ToItem(Snapshot state, ClusterSettings settings)
     {
         var taken = state.Networks.SelectMany(n => n.Subnets.Values).ToList();
-        return ClusterItem.FromSettings(settings, new SubnetPool(settings.AddressPool).MostNodes) with {
-Nodes = [.. state.Nodes.OrderBy(n => n.Index).Select(node => ToAddressPool(node, settings.AddressPool, taken))],
-NeedSecretsAtBoot = !settings.SecretsOnDisk && ListSecretUsers(state) is [_, ..] users ? users : null, };
+        return ClusterItem.FromSettings(settings, new SubnetPool(settings.AddressPool).MostNodes) with
+        {
+            Nodes =
+            [
+                .. state.Nodes.OrderBy(n => n.Index).Select(node => ToAddressPool(node, settings.AddressPool, taken)),
+            ],
+            NeedSecretsAtBoot = !settings.SecretsOnDisk && ListSecretUsers(state) is [_, ..] users ? users : null,
+        };
     }
 
     // A secret in a variable is part of the container.

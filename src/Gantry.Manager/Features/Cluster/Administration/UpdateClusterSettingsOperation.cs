@@ -1,8 +1,6 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Cluster.Nodes;
-using Gantry.Orchestration.Allocate;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
@@ -11,6 +9,8 @@ using Gantry.Model.Networks;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
 using Gantry.Model.Sources;
+using Gantry.Orchestration.Allocate;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Administration;
 
@@ -19,8 +19,6 @@ namespace Gantry.Manager.Features.Cluster.Administration;
 /// </summary>
 internal sealed class UpdateClusterSettingsOperation(StateStore store, EncryptionKeyStore keys, TimeProvider time)
 {
-    
-
     public ValueTask<ClusterSettings> RunAsync(
         ClusterUpdateRequest request,
         ClusterEtagPrecondition condition,
@@ -44,15 +42,28 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, Encryptio
         if (condition.Check(tx.State) is { } conflict)
             throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         var settings = tx.State.Settings;
-if ((ValidatePool(tx.State, request.AddressPool) ?? InstanceTypeChanges.Validate(settings, request)) is { } invalid) throw ApiProblemFactory.CreateRefused(invalid);
+        if (
+            (ValidatePool(tx.State, request.AddressPool) ?? InstanceTypeChanges.Validate(settings, request)) is
+            { } invalid
+        )
+            throw ApiProblemFactory.CreateRefused(invalid);
+
+        if (request.Name is { } name && NodeIdentityRules.ValidateName(name) is { } rule) throw ApiProblemFactory.CreateRefused($"Invalid cluster name: {rule}.");
 
 var next = ClusterSettingTable.All.Aggregate(settings, (merged, setting) => setting.Apply(merged, request));
-foreach (var setting in ClusterSettingTable.All)
-{
-if (setting.Check(next) is { } problem) throw ApiProblemFactory.CreateRefused(problem);
-}
+        foreach (var setting in ClusterSettingTable.All)
+        {
+            if (setting.Check(next) is { } problem)
+                throw ApiProblemFactory.CreateRefused(problem);
+        }
 
-next = AcceptRisks(next with { Types = InstanceTypeChanges.Merge(settings.Types, request) }, request.AcceptRisks ?? []);
+        next = AcceptRisks(
+            next with
+            {
+                Types = InstanceTypeChanges.Merge(settings.Types, request),
+            },
+            request.AcceptRisks ?? []
+        );
         if (next != settings)
         {
             tx.Put(next);
@@ -82,9 +93,10 @@ next = AcceptRisks(next with { Types = InstanceTypeChanges.Merge(settings.Types,
         return names.Except(accepted).Any() ? settings with { AcceptedRisks = [.. accepted.Union(names)] } : settings;
     }
 
-    private static string? ValidatePool(Snapshot state, string? pool) => pool is null ? null : SubnetPool.ValidatePool(pool, state.Nodes) ?? FindStrandedNetworks(state, pool);
+    private static string? ValidatePool(Snapshot state, string? pool) =>
+        pool is null ? null : SubnetPool.ValidatePool(pool, state.Nodes) ?? FindStrandedNetworks(state, pool);
 
-// The mesh routes only the nodes' parts of the current pool.
+    // The mesh routes only the nodes' parts of the current pool.
     private static string? FindStrandedNetworks(Snapshot state, string pool)
     {
         var (before, after) = (new SubnetPool(state.Settings.AddressPool), new SubnetPool(pool));
@@ -124,14 +136,19 @@ next = AcceptRisks(next with { Types = InstanceTypeChanges.Merge(settings.Types,
                 .Select(type => $"no type {type.Name}"),
         ];
 
-private static IEnumerable<string> ListChanges(ClusterSettings before, ClusterSettings after)
-{
-var old = ToItem(before);
-var current = ToItem(after);
-var changed = ClusterSettingTable.All.Where(setting => setting.Describe(old) != setting.Describe(current));
-var accepted = (after.AcceptedRisks ?? []).Except(before.AcceptedRisks ?? []);
-return [.. changed.Select(setting => setting.Describe(current) ?? setting.UnsetText!), .. accepted.Select(risk => $"{risk} accepted")];
-}
+    private static IEnumerable<string> ListChanges(ClusterSettings before, ClusterSettings after)
+    {
+        var old = ToItem(before);
+        var current = ToItem(after);
+        var changed = ClusterSettingTable.All.Where(setting => setting.Describe(old) != setting.Describe(current));
+        var accepted = (after.AcceptedRisks ?? []).Except(before.AcceptedRisks ?? []);
+        return
+        [
+            .. changed.Select(setting => setting.Describe(current) ?? setting.UnsetText!),
+            .. accepted.Select(risk => $"{risk} accepted"),
+        ];
+    }
 
-private static ClusterItem ToItem(ClusterSettings settings) => ClusterItem.FromSettings(settings, new SubnetPool(settings.AddressPool).MostNodes);
+    private static ClusterItem ToItem(ClusterSettings settings) =>
+        ClusterItem.FromSettings(settings, new SubnetPool(settings.AddressPool).MostNodes);
 }

@@ -1,6 +1,6 @@
-using Gantry.Store.Etcd;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
+using Gantry.Store.Etcd;
 
 namespace Gantry.Manager.Features.Cluster.Managers;
 

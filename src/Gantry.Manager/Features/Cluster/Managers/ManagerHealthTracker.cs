@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
@@ -7,6 +6,7 @@ using Gantry.Model.Managers;
 using Gantry.Model.Migrations;
 using Gantry.Model.Nodes;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Managers;
 
@@ -15,7 +15,8 @@ internal sealed class ManagerHealthTracker(
     StateStore store,
     ServerRuntimeStatus server,
     TimeProvider time,
-    LocalManager local, IManagerMachine machine
+    LocalManager local,
+    IManagerMachine machine
 )
 {
     private const int SilentElectionTimeouts = 4;
@@ -156,7 +157,8 @@ internal sealed class ManagerHealthTracker(
     private int TrackStall(NodeId node, EtcdMemberStatus etcd)
     {
         var (index, pings) = _stalls.GetValueOrDefault(node);
-        var isBehind = !local.HasExternalEtcd && etcd.Id != 0 && etcd.AppliedIndex < local.Quorum.EtcdStatus.AppliedIndex;
+        var isBehind =
+            !local.HasExternalEtcd && etcd.Id != 0 && etcd.AppliedIndex < local.Quorum.EtcdStatus.AppliedIndex;
         pings = isBehind && etcd.AppliedIndex == index ? pings + 1 : 0;
         _stalls[node] = (etcd.AppliedIndex, pings);
         return pings;

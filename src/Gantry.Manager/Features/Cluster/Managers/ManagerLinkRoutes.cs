@@ -2,10 +2,10 @@ using System.Runtime.InteropServices;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Cluster.Nodes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Managers;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Cluster.Managers;
@@ -15,7 +15,8 @@ internal sealed class ManagerLinkRoutes(
     StateStore store,
     Func<IReadOnlyList<string>> managers,
     TimeProvider time,
-    LocalManager local, IManagerMachine machine,
+    LocalManager local,
+    IManagerMachine machine,
     ManagerHealthTracker health,
     JoinNodeOperation nodes,
     EncryptionKeyStore keys,

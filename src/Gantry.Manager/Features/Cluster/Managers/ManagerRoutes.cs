@@ -2,12 +2,12 @@ using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Cluster.Managers;
@@ -17,7 +17,8 @@ internal sealed class ManagerRoutes(
     StateStore store,
     ServerRuntimeStatus server,
     TimeProvider time,
-    LocalManager local, IManagerMachine machine,
+    LocalManager local,
+    IManagerMachine machine,
     ManagerHealthTracker health,
     BlobReplicas blobs,
     IdGenerator ids

@@ -1,14 +1,14 @@
 using Gantry.Host.Processes;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
-using Gantry.Store.Etcd;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
+using Gantry.Store.Etcd;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Cluster.Managers;

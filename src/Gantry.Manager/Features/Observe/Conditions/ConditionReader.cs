@@ -1,18 +1,19 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Cluster.Managers;
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
+using Gantry.Orchestration.Planning.Conditions;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Observe.Conditions;
 
 /// <summary>Returns the conditions of the cluster as this manager sees them.</summary>
 internal sealed class ConditionReader(
     ManagerHealthTracker managers,
-    LocalManager local, IManagerMachine machine,
+    LocalManager local,
+    IManagerMachine machine,
     MonotonicClock clock,
     DataKeyCipher cipher
 )

@@ -1,10 +1,10 @@
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Cluster.Managers;
 using Gantry.Manager.Leadership;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Notifications;
 using Gantry.Model.Threading;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Observe.Notifications;
@@ -16,7 +16,8 @@ namespace Gantry.Manager.Features.Observe.Notifications;
 internal sealed class DeliveryLoop(
     StateStore store,
     DataKeyCipher cipher,
-    LocalManager local, IManagerMachine machine,
+    LocalManager local,
+    IManagerMachine machine,
     AlertLoop alerts,
     TimeProvider time,
     ILogger<DeliveryLoop> log
@@ -74,7 +75,8 @@ internal sealed class DeliveryLoop(
     {
         // A heartbeat must stop when the quorum is lost.
         while (
-            await local.Quorum.ConfirmLeadershipAsync() && Store.Current.FindByName<NotificationChannel>(name) is { } channel
+            await local.Quorum.ConfirmLeadershipAsync()
+            && Store.Current.FindByName<NotificationChannel>(name) is { } channel
         )
         {
             var message = channel.Queue is [var first, ..] ? first : null;
