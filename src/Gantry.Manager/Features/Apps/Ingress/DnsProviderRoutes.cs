@@ -12,124 +12,49 @@ using Gantry.Model.Ingress;
 namespace Gantry.Manager.Features.Apps.Ingress;
 
 /// <summary>The routes for the DNS challenge. Only administrators set a provider, because its variables can name a program.</summary>
-internal sealed class DnsProviderRoutes(StateStore store, DataKeyCipher cipher, TimeProvider time) : IApiRoutes
+internal sealed class DnsProviderRoutes(StateStore store, DataKeyCipher cipher, TimeProvider time) : NamedResourceRoutes<DnsProvider, PutDnsProviderRequest, DnsProviderItem>(store, time)
 {
-    private const int MaxRequestBytes = 64 << 10;
+private const int MaxRequestBytes = 64 << 10;
 
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromHours(1);
+private static readonly TimeSpan MaxDelay = TimeSpan.FromHours(1);
 
-    public void Map(ApiRouteTable routes)
-    {
-        routes.MapList(
-            IngressApi.ListDnsProviders,
-            "Returns the domains whose certificates use the DNS challenge.",
-            _ => CreateList()
-        );
-        routes.MapMutation(
-            IngressApi.PutDnsProvider,
-            new RouteMetadata(
-                AccessLevel.Admin,
-                "Uses the DNS challenge for a domain and all names below it, also wildcards."
-            ),
-            PutAsync
-        );
-        routes.MapMutation(
-            IngressApi.RemoveDnsProvider,
-            new RouteMetadata(
-                AccessLevel.Admin,
-                "Removes the DNS provider of a domain. Fails if a wildcard certificate needs it."
-            ),
-            RemoveAsync
-        );
-    }
+protected override NamedResource<PutDnsProviderRequest, DnsProviderItem> Resource { get; } = new("DNS provider", "gantry certificate dns ls", AccessLevel.Admin)
+{
+List = (IngressApi.ListDnsProviders, "Returns the domains whose certificates use the DNS challenge."),
+Put = (IngressApi.PutDnsProvider, "Uses the DNS challenge for a domain and all names below it, also wildcards."),
+Remove = (IngressApi.RemoveDnsProvider, "Removes the DNS provider of a domain. Fails if a wildcard certificate needs it."),
+};
 
-    private async Task<DnsProviderItem> PutAsync(MutatingApiRequest<PutDnsProviderRequest> request)
-    {
-        request.RejectPrecondition("A DNS provider");
-        var (domain, body) = (
-            IngressHostNameNormalizer.Normalize(request.Http.GetRouteText("domain")),
-            request.ReadBody()
-        );
-        if ((Validate(domain, body) ?? await FindLegoProblemAsync(request.Aborted)) is { } problem)
-            throw ApiProblemFactory.CreateRefused(problem);
-        var plaintext = JsonSerializer.SerializeToUtf8Bytes(body, ApiJsonContext.Default.PutDnsProviderRequest);
-        if (plaintext.Length > MaxRequestBytes)
-            throw ApiProblemFactory.CreateTooLarge($"The variables are larger than {MaxRequestBytes >> 10} KiB.");
-        return await store.UpdateAsync(
-            tx =>
-            {
-                var provider = new DnsProvider(domain, body.Settings, cipher.Seal(plaintext));
-                tx.Put(provider);
+protected override DnsProviderItem ToItem(DnsProvider stored) => new(stored.Domain, stored.Settings);
 
-                // The new settings may be the fix, so failed orders are repeated at once.
-                foreach (
-                    var failed in tx
-                        .State.Certificates.Where(c => c.RetryAt is not null && provider.Covers(c.Name.Split(':')[^1]))
-                        .ToList()
-                )
-                    tx.Put(failed with { RetryAt = null, Failures = 0 });
-                return Record(tx, request.Actor, provider, EventType.CertificateDnsSet, "set");
-            },
-            request.IsDryRun,
-            request.Aborted
-        );
-    }
+protected override string GetName(DnsProviderItem item) => item.Domain;
 
-    private async Task<DnsProviderItem> RemoveAsync(MutatingApiRequest request)
-    {
-        request.RejectPrecondition("A DNS provider");
-        var domain = IngressHostNameNormalizer.Normalize(request.Http.GetRouteText("domain"));
-        return await store.UpdateAsync(
-            tx =>
-            {
-                var provider = tx.State.FindByName<DnsProvider>(domain)
-                    ?? throw ApiProblemFactory.CreateNotFound(
-                        $"Domain '{domain}' has no DNS provider. List them with 'gantry certificate dns ls'."
-                    );
-                tx.Remove(provider);
-                if (
-                    RequiredIngressCertificateFinder
-                        .GetHosts(tx.State, IngressTlsKeywords.Auto)
-                        .FirstOrDefault(host =>
-                            IngressHostNameNormalizer.IsWildcard(host)
-                            && RequiredIngressCertificateFinder.FindDnsProvider(tx.State, host) is null
-                        ) is
-                    { } wildcard
-                )
-                    throw ApiProblemFactory.CreateConflict(
-                        $"The certificate for {wildcard} could not be renewed without it. Remove that route first."
-                    );
-                return Record(tx, request.Actor, provider, EventType.CertificateDnsRemoved, "removed");
-            },
-            request.IsDryRun,
-            request.Aborted
-        );
-    }
+protected override string NormalizeName(string name) => IngressHostNameNormalizer.Normalize(name);
 
-    private async Task<string?> FindLegoProblemAsync(CancellationToken ct)
-    {
-        try
-        {
-            await LegoClient.FindAsync(time, ct);
-            return null;
-        }
-        catch (AcmeException ex)
-        {
-            return ex.Message;
-        }
-    }
+protected override async Task<DnsProvider> CreateAsync(string name, MutatingApiRequest<PutDnsProviderRequest> request)
+{
+var body = request.ReadBody();
+if ((Validate(name, body) ?? await FindLegoProblemAsync(request.Aborted)) is { } problem) throw ApiProblemFactory.CreateRefused(problem);
 
-    private DnsProviderItem Record(Transaction tx, Actor actor, DnsProvider provider, string type, string verb)
-    {
-        tx.AddEvent(
-            actor.CreateEvent(
-                time.GetUtcNow(),
-                type,
-                $"{actor} {verb} the DNS provider {provider.Settings.Provider} for {provider.Domain}."
-            )
-        );
-        return ToItem(provider);
-    }
+var plaintext = JsonSerializer.SerializeToUtf8Bytes(body, ApiJsonContext.Default.PutDnsProviderRequest);
+if (plaintext.Length > MaxRequestBytes) throw ApiProblemFactory.CreateTooLarge($"The variables are larger than {MaxRequestBytes >> 10} KiB.");
+return new DnsProvider(name, body.Settings, cipher.Seal(plaintext));
+}
+
+protected override ResourceEvent OnPut(Transaction tx, DnsProvider stored, MutatingApiRequest request)
+{
+// The new settings may be the fix, so failed orders are repeated at once.
+var failed = tx.State.Certificates.Where(c => c.RetryAt is not null && stored.Covers(c.Name.Split(':')[^1]));
+foreach (var certificate in failed.ToList()) tx.Put(certificate with { RetryAt = null, Failures = 0 });
+return new(EventType.CertificateDnsSet, $"set the DNS provider {stored.Settings.Provider} for {stored.Domain}");
+}
+
+protected override ResourceEvent OnRemoved(Transaction tx, DnsProvider stored, MutatingApiRequest request)
+{
+var wildcard = RequiredIngressCertificateFinder.GetHosts(tx.State, IngressTlsKeywords.Auto).Where(IngressHostNameNormalizer.IsWildcard).FirstOrDefault(host => RequiredIngressCertificateFinder.FindDnsProvider(tx.State, host) is null);
+if (wildcard is not null) throw ApiProblemFactory.CreateConflict($"The certificate for {wildcard} could not be renewed without it. Remove that route first.");
+return new(EventType.CertificateDnsRemoved, $"removed the DNS provider {stored.Settings.Provider} for {stored.Domain}");
+}
 
     private static string? Validate(string domain, PutDnsProviderRequest request)
     {
@@ -149,13 +74,17 @@ internal sealed class DnsProviderRoutes(StateStore store, DataKeyCipher cipher, 
             : null;
     }
 
-    private static DnsProviderItem ToItem(DnsProvider provider) => new(provider.Domain, provider.Settings);
+    private async Task<string?> FindLegoProblemAsync(CancellationToken ct)
+    {
+        try
+        {
+            await LegoClient.FindAsync(Time, ct);
+            return null;
+        }
+        catch (AcmeException ex)
+        {
+            return ex.Message;
+        }
+    }
 
-    private static WatchableList<DnsProviderItem> CreateList() =>
-        new(
-            state => state.GetAll<DnsProvider>().Select(ToItem),
-            item => item.Domain,
-            (state, domain) => state.FindByName<DnsProvider>(domain) is { } provider ? ToItem(provider) : null,
-            (_, change) => change is ObjectChange.Of<DnsProvider> { Latest: var provider } ? [provider.Domain] : []
-        );
 }

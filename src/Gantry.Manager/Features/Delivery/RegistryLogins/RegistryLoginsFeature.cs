@@ -9,7 +9,6 @@ internal static class RegistryLoginsFeature
     public static IServiceCollection AddRegistries(this IServiceCollection services) =>
         services
             .AddSingleton<EncryptedRegistryLoginWriter>()
-            .AddSingleton<RemoveRegistryLoginOperation>()
-            .AddSingleton<StoreRegistryLoginOperation>()
+            
             .AddSingleton<IApiRoutes, RegistryLoginRoutes>();
 }

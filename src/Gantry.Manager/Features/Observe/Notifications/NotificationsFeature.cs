@@ -9,7 +9,7 @@ internal static class NotificationsFeature
 {
     public static IServiceCollection AddNotifications(this IServiceCollection services) =>
         services
-            .AddSingleton<ChannelOperations>()
+            
             .AddSingleton<AlertLoop>()
             .AddSingleton<AlertReader>()
             .AddSingleton<LeaderLoop>(provider => provider.GetRequiredService<AlertLoop>())

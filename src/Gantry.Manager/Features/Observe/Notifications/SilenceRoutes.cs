@@ -10,95 +10,52 @@ using Gantry.Model.Notifications;
 namespace Gantry.Manager.Features.Observe.Notifications;
 
 /// <summary>The API routes for alerts and their silences.</summary>
-internal sealed class SilenceRoutes(StateStore store, AlertReader alerts, TimeProvider time) : IApiRoutes
+internal sealed class SilenceRoutes(StateStore store, AlertReader alerts, TimeProvider time) : NamedResourceRoutes<Silence, SilenceRequest, Silence>(store, time)
 {
-    private static readonly TimeSpan MaxDuration = TimeSpan.FromDays(30);
+private static readonly TimeSpan MaxDuration = TimeSpan.FromDays(30);
 
-    public void Map(ApiRouteTable routes)
-    {
-        routes.MapRead(
-            AccessLevel.Read,
-            StackScopedRoleAccess.Filtered,
-            NotificationApi.ListAlerts,
-            "Returns the open alerts, also those that are silenced or that no channel gets.",
-            (http, _) => Task.FromResult(ListAlerts(store.Current, http.Caller))
-        );
-        routes.MapList(
-            NotificationApi.ListSilences,
-            "Returns the silences of notifications.",
-            _ => new WatchableList<Silence>(
-                state => state.GetAll<Silence>(),
-                silence => silence.Subject,
-                (state, subject) => state.FindByName<Silence>(subject),
-                (_, change) => change is ObjectChange.Of<Silence> { Latest: var silence } ? [silence.Subject] : []
-            )
-        );
-        routes.MapMutation(
-            NotificationApi.PutSilence,
-            new RouteMetadata(
-                AccessLevel.Operate,
-                "Holds back the alerts of a node, stack, service or certificate, or 'all'."
-            ),
-            request => ChangeAsync(request, (tx, subject) => Put(tx, subject, request))
-        );
-        routes.MapMutation(
-            NotificationApi.RemoveSilence,
-            new RouteMetadata(AccessLevel.Operate, "Ends a silence."),
-            request => ChangeAsync(request, (tx, subject) => Remove(tx, subject, request))
-        );
-    }
+protected override NamedResource<SilenceRequest, Silence> Resource { get; } = new("silence", "gantry notification silence ls", AccessLevel.Operate)
+{
+List = (NotificationApi.ListSilences, "Returns the silences of notifications."),
+Put = (NotificationApi.PutSilence, "Holds back the alerts of a node, stack, service or certificate, or 'all'."),
+Remove = (NotificationApi.RemoveSilence, "Ends a silence."),
+};
 
-    private ListResponse<AlertItem> ListAlerts(Snapshot state, Caller caller) =>
-        new(alerts.Read(state, caller), $"{state.Revision}");
+public override void Map(ApiRouteTable routes)
+{
+routes.MapRead(AccessLevel.Read, StackScopedRoleAccess.Filtered, NotificationApi.ListAlerts, "Returns the open alerts, also those that are silenced or that no channel gets.", (http, _) => Task.FromResult(ListAlerts(Store.Current, http.Caller)));
+base.Map(routes);
+}
 
-    private async Task<Silence> ChangeAsync(MutatingApiRequest request, Func<Transaction, string, Silence> change)
-    {
-        request.RejectPrecondition("A silence");
+protected override Silence ToItem(Silence stored) => stored;
 
-        // Routing leaves the slash in the name of a resource escaped.
-        var subject = Uri.UnescapeDataString(request.Http.GetRouteText("subject"));
-        return await store.UpdateAsync(tx => change(tx, subject), request.IsDryRun, request.Aborted);
-    }
+protected override string GetName(Silence item) => item.Subject;
 
-    private Silence Put(Transaction tx, string subject, MutatingApiRequest<SilenceRequest> request)
-    {
-        var (duration, now) = (request.ReadBody().Duration, time.GetUtcNow());
-        if (duration <= TimeSpan.Zero || duration > MaxDuration)
-            throw ApiProblemFactory.CreateRefused("A silence must last longer than 0 s, and at most 30 days.");
+// Routing leaves the slash in the name of a resource escaped.
+protected override string NormalizeName(string name) => Uri.UnescapeDataString(name);
 
-        // A misspelt name would silence nothing.
-        if (
-            !IsSubject(tx.State, subject)
-            && alerts.Detect(tx.State, request.Caller, now).All(found => found.Alert.Subject != subject)
-        )
-            throw ApiProblemFactory.CreateNotFound(
-                $"'{subject}' is not a node, a stack, the full name of a service, a volume, a certificate, or '{Silence.All}'."
-            );
-        var silence = new Silence(subject, now + duration, request.Actor.Name);
-        tx.Put(silence);
-        var what = subject == Silence.All ? "All new alerts" : $"New alerts of {subject}";
-        request.Announce(
-            ChangeReview.Harmless(
-                $"{what} are held back for {SpecDiffBuilder.FormatDuration(duration)}. Those that are still open then are sent."
-            )
-        );
-        var message = $"{request.Actor} silenced the alerts of {subject} until {silence.Until:u}.";
-        tx.AddEvent(request.Actor.CreateEvent(now, NotificationEventType.Silenced, message));
-        return silence;
-    }
+protected override Task<Silence> CreateAsync(string name, MutatingApiRequest<SilenceRequest> request)
+{
+var duration = request.ReadBody().Duration;
+if (duration <= TimeSpan.Zero || duration > MaxDuration) throw ApiProblemFactory.CreateRefused("A silence must last longer than 0 s, and at most 30 days.");
 
-    private Silence Remove(Transaction tx, string subject, MutatingApiRequest request)
-    {
-        var silence = tx.State.FindByName<Silence>(subject)
-            ?? throw ApiProblemFactory.CreateNotFound(
-                $"No silence for '{subject}' found. List silences with 'gantry notification silence ls'."
-            );
-        tx.Remove(silence);
-        request.Announce(ChangeReview.Harmless($"The silence of {subject} ends."));
-        var message = $"{request.Actor} ended the silence of {subject}.";
-        tx.AddEvent(request.Actor.CreateEvent(time.GetUtcNow(), NotificationEventType.Unsilenced, message));
-        return silence;
-    }
+// A misspelt name would silence nothing.
+var now = Time.GetUtcNow();
+if (!IsSubject(Store.Current, name) && alerts.Detect(Store.Current, request.Caller, now).All(found => found.Alert.Subject != name))
+throw ApiProblemFactory.CreateNotFound($"'{name}' is not a node, a stack, the full name of a service, a volume, a certificate, or '{Silence.All}'.");
+
+var what = name == Silence.All ? "All new alerts" : $"New alerts of {name}";
+request.Announce(ChangeReview.Harmless($"{what} are held back for {SpecDiffBuilder.FormatDuration(duration)}. Those that are still open then are sent."));
+return Task.FromResult(new Silence(name, now + duration, request.Actor.Name));
+}
+
+protected override ResourceEvent OnPut(Transaction tx, Silence stored, MutatingApiRequest request) => new(NotificationEventType.Silenced, $"silenced the alerts of {stored.Subject} until {stored.Until:u}");
+
+protected override ResourceEvent OnRemoved(Transaction tx, Silence stored, MutatingApiRequest request)
+{
+request.Announce(ChangeReview.Harmless($"The silence of {stored.Subject} ends."));
+return new(NotificationEventType.Unsilenced, $"ended the silence of {stored.Subject}");
+}
 
     private static bool IsSubject(Snapshot state, string name) =>
         name is Silence.All or BackupStatus.Cluster
@@ -107,4 +64,8 @@ internal sealed class SilenceRoutes(StateStore store, AlertReader alerts, TimePr
         || state.FindVolume(name) is not null
         || state.FindCertificate(name) is not null
         || state.Services.Any(service => service.FullName == name);
+
+    private ListResponse<AlertItem> ListAlerts(Snapshot state, Caller caller) =>
+        new(alerts.Read(state, caller), $"{state.Revision}");
+
 }
