@@ -8,8 +8,11 @@ namespace Gantry.Manager.Transport;
 /// <summary>Writes server-sent events.</summary>
 internal sealed class ServerSentEventWriter(HttpResponse response)
 {
-    public void Begin()
-    {
+    /// <summary>The type of the event that is being written, by which it is masked.</summary>
+public JsonTypeInfo? DataType { get; private set; }
+
+public void Begin() {
+response.HttpContext.Features.Set(this);
         response.ContentType = "text/event-stream";
         response.Headers.CacheControl = "no-store";
 
@@ -54,7 +57,8 @@ internal sealed class ServerSentEventWriter(HttpResponse response)
         CancellationToken ct
     )
     {
-        await response.WriteAsync(upTo is { } id ? $"event: {name}\nid: {id}\ndata: " : $"event: {name}\ndata: ", ct);
+        DataType = type;
+await response.WriteAsync(upTo is { } id ? $"event: {name}\nid: {id}\ndata: " : $"event: {name}\ndata: ", ct);
         await response.Body.WriteAsync(JsonSerializer.SerializeToUtf8Bytes(data, type), ct);
         await response.WriteAsync("\n\n", ct);
     }

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Api;
@@ -5,7 +6,7 @@ namespace Gantry.Model.Api;
 /// <summary>The command that a user should run after a refusal.</summary>
 /// <param name="Text">Leads up to the command, for example <c>Start it with</c>.</param>
 /// <param name="Command">A line for a shell. Words in capitals, such as <c>URL</c>, stand for the user's own values.</param>
-public sealed record NextStep(string Text, string Command)
+public sealed record NextStep([property: Masked(MaskRule.Message)] string Text, string Command)
 {
     /// <summary>The same step for a client without a shell; null if it has none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 
 namespace Gantry.Model.Configs;
@@ -14,6 +15,7 @@ public sealed record ConfigSpec(string Name, bool External = false)
     public string? File { get; init; }
 
     /// <summary>Name of an environment variable of the user who deploys.</summary>
+    [Masked(MaskRule.Always)]
     public string? Environment { get; init; }
 
     /// <summary>The content itself, after interpolation.</summary>
@@ -22,6 +24,7 @@ public sealed record ConfigSpec(string Name, bool External = false)
     /// <summary>Expands templates in the value for each task: <c>golang</c>. Null leaves the value unchanged.</summary>
     public string? TemplateDriver { get; init; }
 
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> Labels
     {
         get;

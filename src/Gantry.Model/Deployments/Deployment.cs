@@ -35,6 +35,7 @@ public sealed record Deployment(
         && Services.All(s => s.NeedsUser || s.State != DeploymentState.Running);
 
     /// <summary>The message given by the user who requested it; null when there was none.</summary>
+    [Masked(MaskRule.Message, QuotesContainer = true)]
     public string? Message { get; init; }
 
     /// <summary>The hash of the git commit that it deploys; null if the files came from a client.</summary>
@@ -50,6 +51,7 @@ public sealed record Deployment(
     public string? TraceParent { get; init; }
 
     /// <summary>Why it failed or was superseded; null otherwise.</summary>
+    [Masked(QuotesContainer = true)]
     public string? Reason { get; init; }
 
     /// <summary>The service whose problem is the <see cref="Reason"/> of the failure; null if there is none.</summary>
@@ -134,6 +136,7 @@ public sealed record KeptChange(string Service)
     public bool IsRemoved { get; init; }
 
     /// <summary>Why it did not go back with the stack, for display. Null when the stack was not rolled back.</summary>
+    [Masked(QuotesContainer = true)]
     public string? Reason { get; init; }
 
     /// <summary>Returns a sentence for people that follows the name of the service.</summary>
@@ -156,7 +159,7 @@ public sealed record TaskOutcome(TaskId TaskId, string Task, string? Node, strin
 /// <param name="Task">Its name, for example <c>shop_web.1</c>.</param>
 /// <param name="Node">Null if it never had one.</param>
 /// <param name="Reason">User-facing text.</param>
-public sealed record TaskFailure(TaskId TaskId, string Task, string? Node, TaskFailurePhase Phase, string Reason)
+public sealed record TaskFailure(TaskId TaskId, string Task, string? Node, TaskFailurePhase Phase, [property: Masked(QuotesContainer = true)] string Reason)
 {
     /// <summary>Null when it did not run, or still does.</summary>
     public int? ExitCode { get; init; }
@@ -164,9 +167,11 @@ public sealed record TaskFailure(TaskId TaskId, string Task, string? Node, TaskF
     public bool OomKilled { get; init; }
 
     /// <summary>Output of its last failing health check; null when it has none.</summary>
+    [Masked(QuotesContainer = true)]
     public string? HealthOutput { get; init; }
 
     /// <inheritdoc cref="Tasks.ObservedTaskStatus.LastOutput"/>
+    [Masked(QuotesContainer = true)]
     public string? Output { get; init; }
 }
 

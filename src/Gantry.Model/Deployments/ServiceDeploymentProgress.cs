@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Deployments;
@@ -11,7 +12,7 @@ public sealed record ServiceDeploymentProgress(
     DeploymentState State,
     int Wanted,
     int Done,
-    string? Blocked = null
+    [property: Masked(QuotesContainer = true)] string? Blocked = null
 )
 {
     /// <summary>Whether enough requests came to judge the update by them; null if that does not apply.</summary>

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 
@@ -5,7 +6,7 @@ namespace Gantry.Model.Events;
 
 /// <summary>Something that happened, for users and for tools that watch. Immutable once written.</summary>
 /// <param name="Type">Noun and verb, for example <c>task.failed</c>: see <see cref="EventType"/>.</param>
-public sealed record ClusterEvent(DateTimeOffset At, string Type, string Message)
+public sealed record ClusterEvent(DateTimeOffset At, string Type, [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message)
 {
     public string? Stack { get; init; }
 
@@ -31,6 +32,7 @@ public sealed record ClusterEvent(DateTimeOffset At, string Type, string Message
 
     /// <summary>What has changed, one line for each setting, without values that may be secrets. Null: the message says all.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [Masked(MaskRule.Change)]
     public IReadOnlyList<string>? Difference { get; init; }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Security.Cryptography;
 
 namespace Gantry.Model.Ingress;
@@ -127,6 +128,7 @@ public sealed record IngressBasicAuthSecret(string Secret, int Version)
     /// <summary>
     /// Lines as written by <c>htpasswd</c>. Null in the manager's message: the worker requests it separately.
     /// </summary>
+    [Masked(MaskRule.Message)]
     public string? Text { get; init; }
 }
 

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 
@@ -63,6 +64,7 @@ public sealed record IngressRoute(int Port)
     public bool IsPermanent { get; init; }
 
     /// <summary>Request headers to set; an empty value removes one.</summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> RequestHeaders
     {
         get;
@@ -70,6 +72,7 @@ public sealed record IngressRoute(int Port)
     } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>Response headers to set; an empty value removes one.</summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> ResponseHeaders
     {
         get;
@@ -81,6 +84,7 @@ public sealed record IngressRoute(int Port)
 
     /// <summary>Such lines themselves, instead of a secret. Null: none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [Masked(MaskRule.Always)]
     public IReadOnlyList<string>? BasicAuthUsers { get; init; }
 
     /// <summary>Null: no other service is asked whether a request may pass.</summary>
@@ -154,6 +158,7 @@ public sealed record IngressRoute(int Port)
     /// <summary>
     /// The maintenance message that clients receive with status 503; null if the route is not in maintenance.
     /// </summary>
+    [Masked(MaskRule.Message)]
     public string? Maintenance { get; init; }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 
@@ -31,6 +32,7 @@ public sealed record JobRun(
     public DateTimeOffset? FinishedAt { get; init; }
 
     /// <summary>Why the run is waiting or did not succeed; null if neither applies.</summary>
+    [Masked(QuotesContainer = true)]
     public string? Reason { get; init; }
 
     /// <summary>Slots that must complete; 0 until it has started.</summary>

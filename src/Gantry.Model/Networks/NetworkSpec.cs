@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Net;
 using System.Security.Cryptography;
@@ -50,12 +51,14 @@ public sealed record NetworkSpec(string Name, bool External = false)
     /// <summary>Within <see cref="Ipv6Subnet"/>.</summary>
     public IpamSpec? Ipv6Addresses { get; init; }
 
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> Options
     {
         get;
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
 
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> Labels
     {
         get;

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
@@ -45,6 +46,7 @@ public sealed record NodeOperation(int Id, NodeOperationType Type, string Subjec
     /// <summary>Why the last attempt failed.</summary>
     public string? Problem { get; init; }
 
+    [Masked(QuotesContainer = true)]
     public IReadOnlyList<string> Output
     {
         get;

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 
@@ -18,17 +19,20 @@ public sealed record SecretSpec(string Name, bool External = false)
     public string? Variable { get; init; }
 
     /// <summary>Name of an environment variable of the user who deploys.</summary>
+    [Masked(MaskRule.Always)]
     public string? Environment { get; init; }
 
     /// <summary>Name of the Docker plug-in that has the value.</summary>
     public string? Driver { get; init; }
 
     /// <summary>The options for <see cref="Driver"/>. Null: none.</summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string>? DriverOptions { get; init; }
 
     /// <summary>Expands templates in the value for each task: <c>golang</c>. Null leaves the value unchanged.</summary>
     public string? TemplateDriver { get; init; }
 
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> Labels
     {
         get;

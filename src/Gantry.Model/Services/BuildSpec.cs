@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 
@@ -26,9 +27,11 @@ public sealed record BuildSpec(string Context)
     public string? Dockerfile { get; init; }
 
     /// <summary>The Dockerfile's text, instead of a file.</summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public string? DockerfileInline { get; init; }
 
     /// <summary>The build arguments. Null values are taken from the builder's environment.</summary>
+    [Masked(MaskRule.Always)]
     public IReadOnlyDictionary<string, string?> Args
     {
         get;
@@ -38,6 +41,7 @@ public sealed record BuildSpec(string Context)
     /// <summary>The stage to stop at. Null is the last.</summary>
     public string? Target { get; init; }
 
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> Labels
     {
         get;

@@ -1,3 +1,5 @@
+using Gantry.Model.Json;
+
 namespace Gantry.Model.Services;
 
 /// <summary>A container's DNS settings.</summary>
@@ -18,6 +20,7 @@ public sealed record ContainerDnsSettings
     } = [];
 
     /// <summary>Options in the format of resolv.conf(5): <c>ndots:2</c>.</summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyList<string> Options
     {
         get;

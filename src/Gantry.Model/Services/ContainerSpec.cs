@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using Gantry.Model.Secrets;
 
@@ -25,26 +26,32 @@ public sealed record ContainerSpec(string Image)
     public string? BuiltImage { get; init; }
 
     /// <summary>Null keeps the image's; empty clears it.</summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyList<string>? Command { get; init; }
 
     /// <summary>Null keeps the image's; any other value also drops the image's command.</summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyList<string>? Entrypoint { get; init; }
 
     /// <summary>Sorted by name.</summary>
+    [Masked(MaskRule.Always)]
     public IReadOnlyDictionary<string, string> Environment
     {
         get;
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
 
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> Labels
     {
         get;
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
 
+    [Masked(MaskRule.Message)]
     public string? User { get; init; }
 
+    [Masked(MaskRule.Message)]
     public string? WorkingDir { get; init; }
 
     public string? Hostname { get; init; }
@@ -81,6 +88,7 @@ public sealed record ContainerSpec(string Image)
     } = [];
 
     /// <summary>Additional groups of the container's process, by name or number.</summary>
+    [Masked(MaskRule.Message)]
     public IReadOnlyList<string> GroupAdd
     {
         get;
@@ -124,6 +132,7 @@ public sealed record ContainerSpec(string Image)
     } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>Annotations passed to the container runtime, in addition to the engine's labels.</summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> Annotations
     {
         get;
@@ -320,7 +329,7 @@ public sealed record ContainerSpec(string Image)
 }
 
 /// <summary>The engine's log driver and its options.</summary>
-public sealed record LogDriverConfig(string Driver, IReadOnlyDictionary<string, string> Options)
+public sealed record LogDriverConfig(string Driver, [property: Masked(MaskRule.UnlessLiteral)] IReadOnlyDictionary<string, string> Options)
 {
     /// <summary>Used where the file sets no limit, because the engine's own default grows until the disk is full.</summary>
     public static readonly LogDriverConfig Default = new(

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 
 namespace Gantry.Model.Services;
@@ -18,6 +19,7 @@ public sealed record DeviceRequest(IReadOnlyList<string> Capabilities)
         init => field = value ?? [];
     } = [];
 
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> Options
     {
         get;

@@ -1,3 +1,5 @@
+using Gantry.Model.Json;
+
 namespace Gantry.Model.Services;
 
 /// <summary>When and how the newest backup of a service is restored as a test: <c>x-gantry.backup.verify</c>.</summary>
@@ -10,6 +12,7 @@ public sealed record DrillPolicy(string Schedule)
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromHours(1);
 
     /// <summary>Runs in the container, and must succeed. Null: nothing runs.</summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyList<string>? Command { get; init; }
 
     /// <summary>Does not wait for the health check, which a member of a quorum never passes alone.</summary>

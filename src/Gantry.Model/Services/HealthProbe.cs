@@ -1,3 +1,5 @@
+using Gantry.Model.Json;
+
 namespace Gantry.Model.Services;
 
 /// <summary>
@@ -11,7 +13,7 @@ public sealed record HealthProbe(
     HealthProbeType Kind,
     int Port = 0,
     string Path = "/",
-    IReadOnlyList<string>? Command = null,
+    [property: Masked(MaskRule.UnlessLiteral)] IReadOnlyList<string>? Command = null,
     int Retries = 3
 )
 {

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Services;
@@ -23,6 +24,7 @@ public sealed record LinuxNamespaces
     public string? Uts { get; init; }
 
     /// <summary><c>host</c>; the engine treats any other text as its default.</summary>
+    [Masked(MaskRule.Message)]
     public string? User { get; init; }
 
     /// <summary><c>host</c> or <c>private</c>.</summary>

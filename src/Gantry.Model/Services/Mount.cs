@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 
@@ -28,6 +29,7 @@ public sealed record Mount(MountType Type, string? Source, string Target, bool R
     public string? Subpath { get; init; }
 
     /// <summary>Anonymous volume: labels for the volume that the engine creates.</summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> Labels
     {
         get;

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 
 namespace Gantry.Model.Services;
@@ -25,6 +26,7 @@ public sealed record NetworkAttachment(string Network, IReadOnlyList<string> Ali
     public string? InterfaceName { get; init; }
 
     /// <summary>Options of the network's driver for this attachment.</summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> DriverOptions
     {
         get;

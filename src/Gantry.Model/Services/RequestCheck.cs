@@ -1,3 +1,5 @@
+using Gantry.Model.Json;
+
 namespace Gantry.Model.Services;
 
 /// <summary>What the requests through the ingress say about an update (decision 0077).</summary>
@@ -16,4 +18,4 @@ public sealed record RequestCheck(DateTimeOffset RolloutStartedAt)
 
 /// <summary>A lasting high share of requests with status 500 or above.</summary>
 /// <param name="Message">The counts, and the release that came before them.</param>
-public sealed record FailingRequests(DateTimeOffset Since, string Message);
+public sealed record FailingRequests(DateTimeOffset Since, [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message);

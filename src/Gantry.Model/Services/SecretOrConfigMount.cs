@@ -1,3 +1,5 @@
+using Gantry.Model.Json;
+
 namespace Gantry.Model.Services;
 
 /// <summary>A secret or config that a container gets as a file.</summary>
@@ -17,6 +19,7 @@ public sealed record SecretOrConfigMount(string Source, string Target)
     /// Labels of the service, for a value that is a template: see <see cref="SecretOrConfigTemplate"/>. Null: the value
     /// is copied unchanged.
     /// </summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string>? TemplateLabels { get; init; }
 
     /// <summary>The plug-in that the task's node asks for the value. Null: the cluster stores the value.</summary>
@@ -42,6 +45,6 @@ public sealed record SecretOrConfigMount(string Source, string Target)
 /// </param>
 public sealed record SecretDriver(
     string Name,
-    IReadOnlyDictionary<string, string> SecretLabels,
-    IReadOnlyDictionary<string, string> ServiceLabels
+    [property: Masked(MaskRule.UnlessLiteral)] IReadOnlyDictionary<string, string> SecretLabels,
+    [property: Masked(MaskRule.UnlessLiteral)] IReadOnlyDictionary<string, string> ServiceLabels
 );

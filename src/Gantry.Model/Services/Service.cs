@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
@@ -335,7 +336,7 @@ public sealed record Service(
 /// </summary>
 /// <param name="ToRevision">The restored revision.</param>
 /// <param name="Reason">Why the update failed, for display.</param>
-public sealed record RecordedRollback(int ToRevision, string Reason, DateTimeOffset At)
+public sealed record RecordedRollback(int ToRevision, [property: Masked(QuotesContainer = true)] string Reason, DateTimeOffset At)
 {
     /// <summary>Whether a user requested the rollback, as opposed to a failed update causing it.</summary>
     public bool IsRequested { get; init; }

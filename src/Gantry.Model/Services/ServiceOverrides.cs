@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 
 namespace Gantry.Model.Services;
@@ -17,6 +18,7 @@ public sealed record ServiceOverrides
     /// <summary>What <see cref="Image"/> stood for in the cluster's registry; null for other images.</summary>
     public string? ImageDigest { get; init; }
 
+    [Masked(MaskRule.Always)]
     public IReadOnlyDictionary<string, string> EnvAdd
     {
         get;

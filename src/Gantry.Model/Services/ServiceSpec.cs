@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using Gantry.Model.Ingress;
 
@@ -119,6 +120,7 @@ public sealed record ServiceSpec(
     } = [];
 
     /// <summary>The service's own labels (compose: <c>deploy.labels</c>).</summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> Labels
     {
         get;

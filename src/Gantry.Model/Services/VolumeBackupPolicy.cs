@@ -1,3 +1,5 @@
+using Gantry.Model.Json;
+
 namespace Gantry.Model.Services;
 
 /// <summary>When and how the volumes of a service are backed up: <c>x-gantry.backup</c>.</summary>
@@ -34,12 +36,14 @@ public sealed record VolumeBackupPolicy(
     public int KeepMonthly { get; init; }
 
     /// <summary>Runs in the container, and its standard output is saved. Null: nothing runs.</summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyList<string>? Dump { get; init; }
 
     /// <summary>Null: its backups are drilled only on request.</summary>
     public DrillPolicy? Verify { get; init; }
 
     /// <summary>Runs in the container before its volumes are read, and must succeed. Null: nothing runs.</summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyList<string>? Command { get; init; }
 
     /// <summary>The full names or name templates of the volumes. Null: all of the service, or none if it has a dump.</summary>

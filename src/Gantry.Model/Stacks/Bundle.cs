@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 
@@ -18,7 +19,7 @@ namespace Gantry.Model.Stacks;
 public sealed record Bundle(
     IReadOnlyList<BundleFile> ComposeFiles,
     IReadOnlyList<BundleFile> Files,
-    IReadOnlyDictionary<string, string> Variables,
+    [property: Masked(MaskRule.Always)] IReadOnlyDictionary<string, string> Variables,
     IReadOnlyList<string> Profiles
 )
 {

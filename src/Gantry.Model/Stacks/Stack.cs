@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 using Gantry.Model.Services;
@@ -114,4 +115,4 @@ public sealed record Stack(
 }
 
 /// <summary>An unexpected error while a stack was reconciled.</summary>
-public sealed record ReconcileFailure(string Message, DateTimeOffset Since);
+public sealed record ReconcileFailure([property: Masked(MaskRule.Message, QuotesContainer = true)] string Message, DateTimeOffset Since);

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 using Gantry.Model.Services;
@@ -86,4 +87,4 @@ public sealed record ReleasedService(ServiceSpec? Previous)
 /// <summary>The failure that triggers the rollback of a stack.</summary>
 /// <param name="Service">The service or job that failed.</param>
 /// <param name="Reason">User-facing text.</param>
-public sealed record ReleaseFailure(string Service, string Reason);
+public sealed record ReleaseFailure(string Service, [property: Masked(QuotesContainer = true)] string Reason);

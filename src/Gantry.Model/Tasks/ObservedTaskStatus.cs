@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 
@@ -9,7 +10,7 @@ namespace Gantry.Model.Tasks;
 /// </summary>
 /// <param name="At">The writer's clock: shown to people, never compared.</param>
 /// <param name="Message">One sentence for display: what it is waiting for, or why it ended.</param>
-public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, string Message = "")
+public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message = "")
 {
     public string? ContainerId { get; init; }
 
@@ -96,6 +97,7 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
     public bool IsHealthProvisional { get; init; }
 
     /// <summary>Output of the last failing health check, cut to 4 KB. Null when it never failed.</summary>
+    [Masked(QuotesContainer = true)]
     public string? HealthOutput { get; init; }
 
     /// <summary>The last 20 lines that it wrote, at most 4 KB. Null unless it failed.</summary>

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using Gantry.Model.Ids;
 
 namespace Gantry.Model.Volumes;
@@ -19,6 +20,7 @@ public sealed record VolumeMove(string Id, NodeId From, NodeId To, VolumeMovePha
     public DateTimeOffset? EndedAt { get; init; }
 
     /// <summary>How it ended, and which node has the data, for display. Null while it is under way.</summary>
+    [Masked(MaskRule.Message, QuotesContainer = true)]
     public string? Message { get; init; }
 
     public bool IsActive => EndedAt is null;

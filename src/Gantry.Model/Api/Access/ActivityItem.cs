@@ -1,3 +1,5 @@
+using Gantry.Model.Json;
+
 namespace Gantry.Model.Api;
 
 /// <summary>Something that a user or a commit did.</summary>
@@ -10,9 +12,9 @@ public sealed record ActivityItem(
     DateTimeOffset At,
     string Actor,
     string Type,
-    string Message,
+    [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message,
     string? Stack,
-    IReadOnlyList<string> Difference,
+    [property: Masked(MaskRule.Change)] IReadOnlyList<string> Difference,
     string? Page
 )
 {

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Text.Json.Serialization;
 using Gantry.Model.ProjectFiles;
 
@@ -9,7 +10,7 @@ namespace Gantry.Model.Api;
 /// <param name="Architectures">Those of the nodes, for example <c>amd64</c>.</param>
 /// <param name="UsesIgnoredOverride">Whether an override file that is not in git belongs to the stack; null until that is known.</param>
 public sealed record DeployInputs(
-    IReadOnlyDictionary<string, string> Variables,
+    [property: Masked(MaskRule.Always)] IReadOnlyDictionary<string, string> Variables,
     IReadOnlyList<DeployedBuild> Builds,
     IReadOnlyList<string> Architectures,
     bool? UsesIgnoredOverride

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using Gantry.Model.Certificates;
 
 namespace Gantry.Model.Api;
@@ -7,4 +8,4 @@ public sealed record DnsProviderItem(string Domain, DnsProviderSettings Settings
 
 /// <summary>Body of <c>PUT /v1/dns-providers/{domain}</c>.</summary>
 /// <param name="Variables">The environment variables that lego documents for the provider. No route returns them.</param>
-public sealed record PutDnsProviderRequest(DnsProviderSettings Settings, IReadOnlyDictionary<string, string> Variables);
+public sealed record PutDnsProviderRequest(DnsProviderSettings Settings, [property: Masked(MaskRule.Always)] IReadOnlyDictionary<string, string> Variables);

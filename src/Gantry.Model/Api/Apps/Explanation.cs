@@ -1,3 +1,5 @@
+using Gantry.Model.Json;
+
 namespace Gantry.Model.Api;
 
 /// <summary>Explains the state of an object, with numbers.</summary>
@@ -10,7 +12,7 @@ public sealed record Explanation(
     string Summary,
     IReadOnlyList<ExplanationDetail> Facts,
     IReadOnlyList<NodeFitResult> Nodes,
-    IReadOnlyList<string> LastLogLines,
+    [property: Masked(MaskRule.Message)] IReadOnlyList<string> LastLogLines,
     string? Fix
 );
 
@@ -34,4 +36,4 @@ public sealed record NodeFitResult(string Node, bool Fits, IReadOnlyList<string>
 
 /// <summary>A named value that supports an explanation.</summary>
 /// <param name="Name">For example <c>last exit</c>.</param>
-public sealed record ExplanationDetail(string Name, string Value);
+public sealed record ExplanationDetail(string Name, [property: Masked(MaskRule.Message)] string Value);

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 using Gantry.Model.Ingress;
@@ -26,6 +27,7 @@ public sealed record IngressRouteItem(
     public RequestPoint? Requests { get; init; }
 
     /// <summary>Those of its service.</summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> Labels
     {
         get;

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
@@ -37,6 +38,7 @@ public sealed record JobItem(
     } = [];
 
     /// <summary>Those of its service.</summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> Labels
     {
         get;

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 
 namespace Gantry.Model.Api;
@@ -21,5 +22,6 @@ public sealed record NetworkItem(
     /// </summary>
     public IReadOnlyDictionary<string, string> Drift { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> Labels { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 }

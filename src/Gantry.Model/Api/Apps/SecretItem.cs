@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
@@ -21,6 +22,7 @@ public sealed record SecretItem(
     /// The content of a config, as base64. Null for a secret, and in lists. Text rather than bytes: the serializer
     /// writes missing bytes now as null and now as an empty text.
     /// </summary>
+    [Masked(MaskRule.Message)]
     public string? Value { get; init; }
 
     /// <summary>Whether it belongs to a stack whose files do not have its value.</summary>
@@ -39,6 +41,7 @@ public sealed record SecretItem(
         init => field = value ?? [];
     } = [];
 
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> Labels
     {
         get;
@@ -64,9 +67,9 @@ public sealed record SecretPruneRequest(bool All = false);
 /// <param name="Value">As base64.</param>
 /// <param name="Labels">Replace the labels. Null keeps them.</param>
 public sealed record PutSecretRequest(
-    byte[] Value,
+    [property: Masked(MaskRule.File)] byte[] Value,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-        IReadOnlyDictionary<string, string>? Labels = null
+        [property: Masked(MaskRule.UnlessLiteral)] IReadOnlyDictionary<string, string>? Labels = null
 )
 {
     /// <summary>The stack that a new one belongs to, which need not exist yet. Its name must begin with <c>STACK_</c>.</summary>

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 
@@ -25,7 +26,7 @@ public sealed record ServiceItem(
     int Revision,
     IReadOnlyList<string> Ports,
     IReadOnlyList<string> Overrides,
-    string? Blocked,
+    [property: Masked(QuotesContainer = true)] string? Blocked,
     DateTimeOffset CreatedAt,
     DateTimeOffset UpdatedAt,
     ServiceSpec Spec

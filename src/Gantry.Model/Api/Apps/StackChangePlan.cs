@@ -99,5 +99,5 @@ public sealed record PlannedTaskChange(
     PlannedChangeType Kind,
     string? Node,
     string? FromNode,
-    string? Blocked = null
+    [property: Masked(QuotesContainer = true)] string? Blocked = null
 );

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 using Gantry.Model.ProjectFiles;
@@ -25,6 +26,7 @@ public sealed record StackItem(
 )
 {
     /// <summary>Its own, and those that all its services have.</summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> Labels
     {
         get;

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using Gantry.Model.Deployments;
 
 namespace Gantry.Model.Api;
@@ -12,6 +13,6 @@ public sealed record StackRevisionItem(
     DateTimeOffset CreatedAt,
     string CreatedBy,
     DeploymentState? State,
-    string? Message,
-    string? Reason
+    [property: Masked(MaskRule.Message, QuotesContainer = true)] string? Message,
+    [property: Masked(QuotesContainer = true)] string? Reason
 );

@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
@@ -56,6 +57,7 @@ public sealed record TaskItem(
     public string? NodeProblem { get; init; }
 
     /// <summary>Those of its service and its container.</summary>
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> Labels
     {
         get;

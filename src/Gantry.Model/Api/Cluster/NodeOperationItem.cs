@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Text.Json.Serialization;
 using Gantry.Model.NodeOperations;
 
@@ -16,7 +17,7 @@ public sealed record NodeOperationItem(
     string Subject,
     string? Node,
     NodeOperationState State,
-    string? Message,
+    [property: Masked(MaskRule.Message, QuotesContainer = true)] string? Message,
     int Failures,
     IReadOnlyList<int> DependsOn,
     bool IsRollback,
@@ -25,7 +26,7 @@ public sealed record NodeOperationItem(
     DateTimeOffset Deadline,
     DateTimeOffset? StartedAt,
     DateTimeOffset? EndedAt,
-    IReadOnlyList<string> Output,
+    [property: Masked(QuotesContainer = true)] IReadOnlyList<string> Output,
     TransferProgress? Progress = null
 )
 {

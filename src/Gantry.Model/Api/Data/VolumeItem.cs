@@ -1,3 +1,4 @@
+using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 
@@ -64,6 +65,7 @@ public sealed record VolumeItem(
     /// <summary>Whether a service keeps files in it that no backup has.</summary>
     public bool LacksBackup { get; init; }
 
+    [Masked(MaskRule.UnlessLiteral)]
     public IReadOnlyDictionary<string, string> Labels
     {
         get;
@@ -94,7 +96,7 @@ public sealed record VolumeMoveItem(
     IReadOnlyList<string> Volumes,
     long CopiedBytes,
     long TotalBytes,
-    string? Message
+    [property: Masked(MaskRule.Message, QuotesContainer = true)] string? Message
 )
 {
     /// <summary>The ID of the operation that carries it out.</summary>

@@ -1,3 +1,5 @@
+using Gantry.Model.Json;
+using System.Text.Json.Serialization.Metadata;
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
@@ -20,7 +22,7 @@ internal sealed class JsonMasker(StateStore store, StackValueCache cache, Caller
     /// <summary>Whether the object that is being written is, or is inside, one of a removed stack.</summary>
     private bool _isInForgotten;
 
-    public void Mask(ReadOnlyMemory<byte> json, IBufferWriter<byte> output)
+    public void Mask(ReadOnlyMemory<byte> json, JsonTypeInfo? type, IBufferWriter<byte> output)
     {
         // A stream outlasts deploys.
         if (!ReferenceEquals(_state, store.Current))
@@ -32,35 +34,33 @@ internal sealed class JsonMasker(StateStore store, StackValueCache cache, Caller
 
         using var document = JsonDocument.Parse(json);
         using var writer = new Utf8JsonWriter(output);
-        Write(writer, document.RootElement, MaskRule.KnownValues, stack: null);
+        Write(writer, document.RootElement, type, MaskRule.KnownValues, stack: null);
     }
 
     /// <summary>Returns an item as the caller will get it, for a route that searches in it.</summary>
     public T Mask<T>(T item)
     {
         var (type, output) = (ApiJsonContext.Get<T>(), new ArrayBufferWriter<byte>());
-        Mask(JsonSerializer.SerializeToUtf8Bytes(item, type), output);
+        Mask(JsonSerializer.SerializeToUtf8Bytes(item, type), type, output);
         return JsonSerializer.Deserialize(output.WrittenSpan, type)!;
     }
 
     /// <inheritdoc cref="Transport.ResponseMask.Find"/>
     public Func<string, string>? FindMessageMask(string stack) => CanExec(stack) ? null : GetValues(stack).MaskMessage;
 
-    private void Write(Utf8JsonWriter writer, JsonElement value, MaskRule rule, string? stack)
-    {
-        if (value.ValueKind == JsonValueKind.Object && rule == MaskRule.KnownValues)
-            WriteObject(writer, value, FindStack(value) ?? stack);
-        else if (value.ValueKind == JsonValueKind.Object)
-            WriteMap(writer, value, rule, stack);
-        else if (value.ValueKind == JsonValueKind.Array)
-            WriteArray(writer, value, rule, stack);
+    private void Write(Utf8JsonWriter writer, JsonElement value, JsonTypeInfo? type, MaskRule rule, string? stack) {
+// The members of a record have rules of their own, whatever it is called.
+var hasOwnRules = rule == MaskRule.KnownValues || (rule != MaskRule.Always && type?.Kind == JsonTypeInfoKind.Object);
+if (value.ValueKind == JsonValueKind.Object && hasOwnRules) WriteObject(writer, value, type, FindStack(value) ?? stack);
+else if (value.ValueKind == JsonValueKind.Object) WriteMap(writer, value, MaskRules.GetElement(type), rule, stack);
+else if (value.ValueKind == JsonValueKind.Array) WriteArray(writer, value, MaskRules.GetElement(type), rule, stack);
         else if (value.ValueKind == JsonValueKind.String)
             writer.WriteStringValue(MaskText(value.GetString()!, rule, stack));
         else
             value.WriteTo(writer);
     }
 
-    private void WriteObject(Utf8JsonWriter writer, JsonElement value, string? stack)
+    private void WriteObject(Utf8JsonWriter writer, JsonElement value, JsonTypeInfo? type, string? stack)
     {
         if (stack is not null && CanExec(stack))
         {
@@ -73,22 +73,25 @@ internal sealed class JsonMasker(StateStore store, StackValueCache cache, Caller
         writer.WriteStartObject();
         foreach (var member in value.EnumerateObject())
         {
-            var hidesAll = _isInForgotten && MaskRules.MayQuoteContainer(member.Name);
-            writer.WritePropertyName(member.Name);
-            Write(
-                writer,
-                member.Value,
-                hidesAll ? MaskRule.Always : MaskRules.Select(value, member, stack is not null),
-                stack
-            );
+            var mask = MaskRules.Select(type, member.Name);
+writer.WritePropertyName(member.Name);
+Write(writer, member.Value, mask.Type, SelectRule(mask, stack), stack);
         }
 
         writer.WriteEndObject();
         _isInForgotten = wasInForgotten;
     }
 
-    /// <summary>
-    /// Whether this is a deployment, an event or a notification that has outlived its stack, whose values are therefore
+    private MaskRule SelectRule(MemberMask mask, string? stack)
+{
+if (_isInForgotten && mask.QuotesContainer) return MaskRule.Always;
+
+// Only what belongs to a stack comes from compose files.
+return mask.Rule == MaskRule.UnlessLiteral && stack is null ? MaskRule.KnownValues : mask.Rule;
+}
+
+/// <summary>
+/// Whether this is a deployment, an event or a notification that has outlived its stack, whose values are therefore
     /// unknown. An event with an actor describes a request, and quotes no container.
     /// </summary>
     private bool IsOfRemovedStack(JsonElement value)
@@ -114,23 +117,23 @@ internal sealed class JsonMasker(StateStore store, StackValueCache cache, Caller
     }
 
     // In the list syntax of labels, the name can have a variable too.
-    private void WriteMap(Utf8JsonWriter writer, JsonElement map, MaskRule rule, string? stack)
+    private void WriteMap(Utf8JsonWriter writer, JsonElement map, JsonTypeInfo? element, MaskRule rule, string? stack)
     {
         writer.WriteStartObject();
         foreach (var entry in map.EnumerateObject())
         {
             writer.WritePropertyName(rule == MaskRule.UnlessLiteral ? MaskKnownValues(entry.Name, stack) : entry.Name);
-            Write(writer, entry.Value, rule, stack);
+            Write(writer, entry.Value, element, rule, stack);
         }
 
         writer.WriteEndObject();
     }
 
-    private void WriteArray(Utf8JsonWriter writer, JsonElement array, MaskRule rule, string? stack)
+    private void WriteArray(Utf8JsonWriter writer, JsonElement array, JsonTypeInfo? element, MaskRule rule, string? stack)
     {
         writer.WriteStartArray();
         foreach (var item in array.EnumerateArray())
-            Write(writer, item, rule, stack);
+            Write(writer, item, element, rule, stack);
         writer.WriteEndArray();
     }
 

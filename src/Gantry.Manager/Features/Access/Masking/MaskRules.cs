@@ -1,34 +1,17 @@
-using System.Text.Json;
+using System.Collections.Concurrent;
+using System.Text.Json.Serialization.Metadata;
 using System.Text.RegularExpressions;
 using Gantry.Model.Api;
+using Gantry.Model.Json;
+using Gantry.Model.Services;
 
 namespace Gantry.Manager.Features.Access.Masking;
 
-/// <summary>Says how each member of the API's documents is masked. Pure.</summary>
+/// <summary>Reads from the API's records how each member is masked: see <see cref="MaskedAttribute"/>. Pure.</summary>
 internal static partial class MaskRules
 {
-    private static readonly Dictionary<MaskRule, string[]> Members = new()
-    {
-        [MaskRule.Always] = ["environment", "envAdd", "variables", "args", "basicAuthUsers"],
-        [MaskRule.UnlessLiteral] =
-        [
-            "annotations",
-            "command",
-            "dockerfileInline",
-            "driverOptions",
-            "dump",
-            "entrypoint",
-            "labels",
-            "options",
-            "requestHeaders",
-            "responseHeaders",
-            "secretLabels",
-            "serviceLabels",
-            "templateLabels",
-            "test",
-        ],
-        [MaskRule.Never] =
-        [
+    /// <summary>Members that name an object. Clients send them back, so they stay even if a variable has the same value.</summary>
+    private static readonly HashSet<string> Identifiers = [
             "__metrics_path__",
             "displayState",
             "fullName",
@@ -46,35 +29,42 @@ internal static partial class MaskRules
             "subject",
             "targets",
             "task",
-        ],
-        [MaskRule.Message] = ["lastLogLines", "message", "text", "value"],
-        [MaskRule.Change] = ["changes", "difference"],
-    };
+        ];
 
-    private static readonly Dictionary<string, MaskRule> RulesByMember = Members
-        .SelectMany(rule => rule.Value.Select(member => KeyValuePair.Create(member, rule.Key)))
-        .ToDictionary();
+    private static readonly ConcurrentDictionary<JsonTypeInfo, Dictionary<string, MemberMask>> MembersByType = [];
 
-    /// <param name="hasStack">Whether the member belongs to a stack. Only those come from compose files.</param>
-    public static MaskRule Select(JsonElement parent, JsonProperty member, bool hasStack)
+    private static readonly MemberMask Unknown = new(MaskRule.Always, Type: null);
+
+    private static readonly HashSet<string> HiddenSpecMembers =
+    [
+        .. ListMembers(ApiJsonContext.Get<ServiceSpec>(), [])
+            .Where(member => member.Mask.Rule is MaskRule.Always or MaskRule.UnlessLiteral)
+            .Select(member => member.Name),
+    ];
+
+    /// <param name="owner">Null if the type is not known. Nothing is shown then.</param>
+    public static MemberMask Select(JsonTypeInfo? owner, string member) =>
+        owner?.Kind switch
+        {
+            null => Unknown,
+            JsonTypeInfoKind.Object => GetMembers(owner).GetValueOrDefault(member, Unknown),
+            _ => new(SelectByName(member), GetElement(owner)),
+        };
+
+    /// <summary>Returns the type of the entries of a list or a map, and any other type itself.</summary>
+    public static JsonTypeInfo? GetElement(JsonTypeInfo? type) =>
+        type?.ElementType is { } element ? type.Options.GetTypeInfo(element) : type;
+
+    /// <summary>Lists the members of a type, and of all types inside it that are not in the set yet.</summary>
+    public static IEnumerable<(JsonTypeInfo Owner, string Name, MemberMask Mask)> ListMembers(JsonTypeInfo type, HashSet<JsonTypeInfo> seen)
     {
-        if (!IsFlat(member.Value))
-            return MaskRule.KnownValues;
-        if (member.Name.EndsWith("Id", StringComparison.Ordinal))
-            return MaskRule.Never;
-        var isConfigContent = member.NameEquals("value"u8) && parent.TryGetProperty("usedBy"u8, out _);
-        if (isConfigContent)
-            return MaskRule.File;
-        // These are single words that no client parses.
-        if (hasStack && member.Name is "user" or "groupAdd" or "maintenance" or "workingDir")
-            return MaskRule.Message;
-        var rule = RulesByMember.GetValueOrDefault(member.Name);
-        return rule == MaskRule.UnlessLiteral && !hasStack ? MaskRule.KnownValues : rule;
-    }
+        if (type.ElementType is not null)
+            return ListMembers(GetElement(type)!, seen);
+        if (!seen.Add(type))
+            return [];
 
-    /// <summary>Whether a member of a deployment, an event or a notification can contain what a container has printed.</summary>
-    public static bool MayQuoteContainer(string member) =>
-        member is "blocked" or "healthOutput" or "message" or "output" or "reason";
+        return GetMembers(type).SelectMany(member => ListMembers(member.Value.Type!, seen).Prepend((type, member.Key, member.Value)));
+    }
 
     /// <summary>Whether clients may parse the text: as a state, a number, an address, a duration or a time.</summary>
     public static bool IsToken(string text) => TokenRegex().IsMatch(text);
@@ -87,49 +77,38 @@ internal static partial class MaskRules
     {
         if (change.Split(": ", 3) is not [var subject, var path, var details])
             return change;
-        var hasCommand =
-            RulesByMember.GetValueOrDefault(path.Split('.')[^1]) is MaskRule.Always or MaskRule.UnlessLiteral;
+        var hasCommand = HiddenSpecMembers.Contains(path.Split('.')[^1]);
         var hasOnlyNames = path is "environment" or "labels";
         return (hasCommand && !hasOnlyNames) || details.AsSpan().ContainsAny('…', '{')
             ? $"{subject}: {path}: {MaskedValue.Text}"
             : change;
     }
 
-    // The options of a log driver are texts, and those of a route are members with rules of their own.
-    private static bool IsFlat(JsonElement value)
+    private static Dictionary<string, MemberMask> GetMembers(JsonTypeInfo type) =>
+        MembersByType.GetOrAdd(type, owner => owner.Properties.Where(member => member.Get is not null).ToDictionary(member => member.Name, Read));
+
+    private static MemberMask Read(JsonPropertyInfo member)
     {
-        if (value.ValueKind == JsonValueKind.Object)
-            return value.EnumerateObject().All(member => IsText(member.Value));
-        return value.ValueKind != JsonValueKind.Array || value.EnumerateArray().All(IsText);
+        var type = member.Options.GetTypeInfo(member.PropertyType);
+        var attributes = member.AttributeProvider ?? throw new InvalidOperationException($"The attributes of '{member.Name}' were trimmed.");
+        return attributes.GetCustomAttributes(typeof(MaskedAttribute), inherit: false) is [MaskedAttribute masked]
+            ? new(masked.Rule, type) { IsDeclared = true, QuotesContainer = masked.QuotesContainer }
+            : new(SelectByName(member.Name), type);
     }
 
-    private static bool IsText(JsonElement value) => value.ValueKind is JsonValueKind.String or JsonValueKind.Null;
+    private static MaskRule SelectByName(string member) =>
+        Identifiers.Contains(member) || member.EndsWith("Id", StringComparison.Ordinal) ? MaskRule.Never : MaskRule.KnownValues;
 
     [GeneratedRegex(@"^([A-Za-z_.-]*|[0-9TZ:.+/-]*)\z")]
     private static partial Regex TokenRegex();
 }
 
-/// <summary>What a caller who may only read sees of a text.</summary>
-internal enum MaskRule
+/// <param name="Type">That of its value; null if it is not known.</param>
+internal sealed record MemberMask(MaskRule Rule, JsonTypeInfo? Type)
 {
-    /// <summary>All but the values of variables. A single word, number or time stays, because clients parse those.</summary>
-    KnownValues,
+    /// <summary>Whether the member has a <see cref="MaskedAttribute"/>.</summary>
+    public bool IsDeclared { get; init; }
 
-    /// <summary>All but the values of variables.</summary>
-    Message,
-
-    /// <summary>Nothing.</summary>
-    Always,
-
-    /// <summary>All of it.</summary>
-    Never,
-
-    /// <summary>The lines that the compose files have as they are, and that therefore come from no variable.</summary>
-    UnlessLiteral,
-
-    /// <summary>A line of a comparison: see <see cref="MaskRules.RemoveDetails"/>.</summary>
-    Change,
-
-    /// <summary>The content of a config, as base64.</summary>
-    File,
+    /// <inheritdoc cref="MaskedAttribute.QuotesContainer"/>
+    public bool QuotesContainer { get; init; }
 }

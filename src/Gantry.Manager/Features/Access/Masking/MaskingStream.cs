@@ -1,3 +1,6 @@
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using System.Text.Json.Serialization.Metadata;
 using System.Buffers;
 using Gantry.Host.Streams;
 using Microsoft.AspNetCore.Http;
@@ -11,6 +14,7 @@ namespace Gantry.Manager.Features.Access.Masking;
 internal sealed class MaskingStream(HttpResponse response, Stream inner, JsonMasker masker) : UnseekableStream
 {
     private const string EventStream = "text/event-stream";
+private const string ProblemContentType = "application/problem+json";
 
     private readonly ArrayBufferWriter<byte> _line = new();
     private readonly ArrayBufferWriter<byte> _output = new();
@@ -60,11 +64,21 @@ internal sealed class MaskingStream(HttpResponse response, Stream inner, JsonMas
         var start = response.ContentType == EventStream ? FindEventData(line.Span) : 0;
         _output.Write(line.Span[..start]);
         if (start < line.Length)
-            masker.Mask(line[start..], _output);
+            masker.Mask(line[start..], FindType(), _output);
         _line.ResetWrittenCount();
     }
 
-    private static int FindEventData(ReadOnlySpan<byte> line) =>
+    private JsonTypeInfo? FindType()
+{
+var http = response.HttpContext;
+if (response.ContentType == ProblemContentType) return ApiJsonContext.Default.ApiProblem;
+if (response.ContentType == EventStream) return http.Features.Get<ServerSentEventWriter>()?.DataType;
+
+var declared = http.GetEndpoint()?.Metadata.GetMetadata<RouteMetadata>()?.Response;
+return declared is null ? null : ApiJsonContext.Default.GetTypeInfo(declared);
+}
+
+private static int FindEventData(ReadOnlySpan<byte> line) =>
         line.StartsWith(DataField) ? DataField.Length : line.Length;
 
     private async ValueTask SendAsync(CancellationToken ct)
