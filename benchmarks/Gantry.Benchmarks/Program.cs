@@ -50,8 +50,8 @@ foreach (var benchmark in chosen)
     foreach (var figure in figures)
         Console.WriteLine(figure);
 
-    // The rows of the summary's benchmarks are all from one run, so that they agree with it.
-    if (isWholeSummary || !BenchmarkList.Summary.Contains(benchmark))
+    // The rows that the summary shows are all from its run, so that the table agrees with it.
+    if (isWholeSummary || !figures.Any(figure => figure.IsHeadline))
         await results.WriteAsync(benchmark.Name, figures, interrupted.Token);
     measured.AddRange(figures);
 }

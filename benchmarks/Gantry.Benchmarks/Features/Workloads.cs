@@ -208,5 +208,5 @@ internal static class Workloads
         """;
 
     // Docker has no such command. Its floor is a client that starts, and asks its server one question.
-    private static Job AskOnce(string name, string script) => new(name, script, "`docker info`", "docker info");
+    private static Job AskOnce(string name, string script) => new(name, script, "`docker ps`", "docker ps -qn 1");
 }

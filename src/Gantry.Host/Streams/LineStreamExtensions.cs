@@ -19,8 +19,12 @@ public static class LineStreamExtensions
         var reader = PipeReader.Create(stream, Options);
         try
         {
-            while (await reader.ReadAsync(ct) is var read && !read.Buffer.IsEmpty)
+            while (true)
             {
+                var read = await reader.ReadAsync(ct);
+                if (read.Buffer.IsEmpty)
+                    yield break;
+
                 var (lines, end) = Split(read.Buffer, parse);
                 if (read.IsCompleted && lines is [])
                     (lines, end) = ([parse(read.Buffer.ToArray())], read.Buffer.End);

@@ -94,12 +94,8 @@ internal sealed class FolderHandle : IDisposable
                 names.Add(Encoding.Latin1.GetString(rest.Slice(nameOffset, rest[nameOffset..].IndexOf((byte)0))));
         }
 
-        // A name that is removed and created again meanwhile can be listed twice.
-        names.Sort(StringComparer.Ordinal);
-        return
-        [
-            .. names.Where((name, index) => name is not (Self or "..") && (index == 0 || name != names[index - 1])),
-        ];
+        // `Except` also removes duplicates: a name that is removed and created again meanwhile can be listed twice.
+        return [.. names.Except([Self, ".."]).Order(StringComparer.Ordinal)];
     }
 
     /// <returns>Null if there is no symbolic link of this name.</returns>

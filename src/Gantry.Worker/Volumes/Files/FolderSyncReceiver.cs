@@ -12,6 +12,7 @@ namespace Gantry.Worker.Volumes.Files;
 internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
 {
     private readonly FolderTrail _trail = new(root);
+    private readonly EarlyFlush _flush = new(root);
     private readonly byte[] _block = new byte[FolderSyncSender.BlockBytes];
     private SafeFileHandle? _file;
     private string _path = "";
@@ -40,7 +41,7 @@ internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
                 Apply(operation, reader);
         }
 
-        _trail.Close();
+        _trail.CloseFrom(0);
         return isVerified;
     }
 
@@ -76,6 +77,7 @@ internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
     private void Create(FileEntry entry)
     {
         Close();
+        _flush.AddEntry();
         if (entry.Type == FileEntryType.File)
             _file = Writer.CreateFile(_path = entry.Path);
         else
@@ -111,6 +113,7 @@ internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
             case FolderSyncOperation.Write:
                 reader.BaseStream.ReadExactly(bytes);
                 RandomAccess.Write(OpenFile, bytes, offset);
+                _flush.Add(bytes.Length);
                 break;
             case FolderSyncOperation.PunchHole when LibC.Allocate(OpenFile, LibC.PunchHole, offset, bytes.Length) == 0:
                 break;

@@ -21,15 +21,17 @@ internal sealed class FolderTarReader(Stream archive)
     public void Extract(FolderHandle root, CancellationToken ct)
     {
         using var trail = new FolderTrail(root);
+        var flush = new EarlyFlush(root);
         var (writer, folders) = (new FolderWriter(root, trail), new List<FileEntry>());
         try
         {
             while (ReadEntry() is var (entry, extents))
             {
                 ct.ThrowIfCancellationRequested();
+                flush.AddEntry();
                 if (entry.Type == FileEntryType.File)
                 {
-                    ExtractFile(writer, entry, extents);
+                    ExtractFile(writer, flush, entry, extents);
                     continue;
                 }
 
@@ -51,7 +53,7 @@ internal sealed class FolderTarReader(Stream archive)
         root.FlushFileSystem();
     }
 
-    private void ExtractFile(FolderWriter writer, FileEntry entry, List<FileExtent> extents)
+    private void ExtractFile(FolderWriter writer, EarlyFlush flush, FileEntry entry, List<FileExtent> extents)
     {
         using var file = writer.CreateFile(entry.Path);
         if (extents is not [.., { Length: > 0 } last] || last.End != entry.Bytes)
@@ -60,6 +62,7 @@ internal sealed class FolderTarReader(Stream archive)
         {
             archive.ReadExactly(_buffer, 0, (int)part.Length);
             RandomAccess.Write(file, _buffer.AsSpan(0, (int)part.Length), part.Offset);
+            flush.Add(part.Length);
         }
 
         archive.ReadExactly(_buffer, 0, TarFormat.GetPadding(extents.Sum(e => e.Length)));

@@ -28,12 +28,10 @@ internal sealed class FolderTrail(FolderHandle root) : IDisposable
         return Last.OpenFolder(FolderHandle.Self);
     }
 
-    /// <summary>Closes all folders. The trail stays usable.</summary>
-    public void Close() => CloseFrom(0);
+    public void Dispose() => CloseFrom(0);
 
-    public void Dispose() => Close();
-
-    private void CloseFrom(int depth)
+    /// <summary>Closes the open folders from this depth on. The trail stays usable.</summary>
+    public void CloseFrom(int depth)
     {
         while (_open.Count > depth)
         {
