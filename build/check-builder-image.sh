@@ -11,6 +11,6 @@ versions="${1:-https://raw.githubusercontent.com/docker-library/docker/master/ve
 pinned="$(sed -n 's/.*DefaultBuilderImage = "docker:\(.*\)-dind";/\1/p' "$source")"
 newest="$(curl -fsSL "$versions" | jq -er 'to_entries[] | select(.key | endswith("-rc") | not) | .value.version // empty' | sort -V | tail -n 1)"
 if [ "$pinned" != "$newest" ]; then
-  echo "The default builder is docker:$pinned-dind, but the newest is docker:$newest-dind. Change it in $source and docs/builds.md." >&2
+  echo "The default builder is docker:$pinned-dind, but the newest is docker:$newest-dind. Change it in $source and docs/git.md." >&2
   exit 1
 fi

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Follows docs/api-clients.md: builds a client with each of its three tools, and deploys a stack with it.
+# Follows docs/api.md: builds a client with each of its three tools, and deploys a stack with it.
 # Run by `./dev test-long clients`.
 #
 #   api-clients.sh build FOLDER   needs NuGet and npm

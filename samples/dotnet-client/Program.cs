@@ -1,4 +1,4 @@
-// Prints the services of a cluster, and then each change. See docs/api-clients.md.
+// Prints the services of a cluster, and then each change. See docs/api.md.
 using System.Security.Cryptography.X509Certificates;
 using Gantry.Client;
 using Gantry.Client.Routes;

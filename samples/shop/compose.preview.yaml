@@ -1,4 +1,4 @@
-# Previews read this file after the others. See docs/previews.md.
+# Previews read this file after the others. See docs/git.md.
 services:
   app:
     deploy: {replicas: 1}

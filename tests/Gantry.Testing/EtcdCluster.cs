@@ -15,7 +15,7 @@ public sealed class EtcdCluster : IDisposable
     public int Members { get; init; } = 1;
 
     /// <summary>
-    /// Further arguments of each member; by default, the limits that docs/etcd.md recommends.
+    /// Further arguments of each member; by default, the limits that docs/managers.md recommends.
     /// With <c>--client-cert-auth</c>, clients connect by HTTPS.
     /// </summary>
     public IReadOnlyList<string> Arguments { get; init; } = ["--max-txn-ops=8192", "--max-request-bytes=16777216"];

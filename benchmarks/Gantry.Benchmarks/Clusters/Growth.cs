@@ -34,7 +34,7 @@ internal static class Growth
         $"""
             # Growth
 
-            The manager's CPU time and memory, written by `./dev bench growth`. [What limits the size](../docs/cluster-size.md) explains them.
+            The manager's CPU time and memory, written by `./dev bench growth`. [The results](RESULTS.md#all-figures) explain them.
 
             | Cluster | Cost |
             |---|---|

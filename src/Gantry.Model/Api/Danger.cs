@@ -2,7 +2,7 @@ using Gantry.Model.Ids;
 
 namespace Gantry.Model.Api;
 
-/// <summary>A risk to data, for which a change is refused unless it is accepted by name. See docs/dangers.md.</summary>
+/// <summary>A risk to data, for which a change is refused unless it is accepted by name. See docs/releases.md.</summary>
 /// <param name="Kind"><c>second-writer</c>, <c>empty-start</c>, <c>abandoned-data</c>, <c>lost-variables</c>, <c>no-backup</c>, <c>downgrade</c>, <c>build-args</c>, <c>replaced-data</c>, <c>sqlite-file</c> or <c>new-secret</c>.</param>
 /// <param name="Subject">A volume, a path, a secret or a service; the stack, if it would lose all its services or its variables.</param>
 /// <param name="Name">What accepts it, in the query parameter <c>accept</c>. Other data in the same volume gets another name.</param>

@@ -111,7 +111,7 @@ internal sealed partial class NodeCredentialsProvider(
         throw new NodeException(
             NodeFailure.Other,
             $"{settings.DataDirectory} belongs to cluster {credentials.ClusterId}, but the token is for another cluster.",
-            "If the old cluster has a backup, restore its manager instead (gantry server --restore). Otherwise copy the secrets that you need from the running containers, run 'gantry worker uninstall', which keeps the volumes, and join again. See docs/backups.md."
+            "If the old cluster has a backup, restore its manager instead (gantry server --restore). Otherwise copy the secrets that you need from the running containers, run 'gantry worker uninstall', which keeps the volumes, and join again. See docs/recovery.md."
         );
     }
 

@@ -8,7 +8,7 @@ using Gantry.Testing.Engine;
 
 namespace Gantry.SimulatedTests.Managers;
 
-/// <summary>The ways back in docs/runbook.md.</summary>
+/// <summary>The ways back in docs/recovery.md.</summary>
 public sealed class RecoveryTests
 {
     private const string Web = "services: {web: {image: 'sim:v1', ports: ['8080:80'], deploy: {replicas: 3}}}";
@@ -461,7 +461,7 @@ public sealed class RecoveryTests
         Assert.Contains("gantry server --join", second.Out, StringComparison.Ordinal);
     }
 
-    /// <summary>Runs the commands of a section of the runbook.</summary>
+    /// <summary>Runs the commands of a section of the recovery guide.</summary>
     /// <returns>The output of the last one.</returns>
     private static async Task<string> FollowAsync(
         TestCluster cluster,
@@ -470,7 +470,7 @@ public sealed class RecoveryTests
     )
     {
         var lines = await File.ReadAllLinesAsync(
-            Path.GetFullPath("../../../../docs/runbook.md", here),
+            Path.GetFullPath("../../../../docs/recovery.md", here),
             TestContext.Current.CancellationToken
         );
         var section = lines

@@ -27,7 +27,7 @@ public sealed class GrpcTests
             $$"""
             GANTRY_DATA_DIR={{node.DataDirectory}} MANAGER={{new Uri(node.Address).Authority}}
             grpcurl() { {{string.Join(' ', node.Machine.Network.Enter)}} grpcurl "$@"; }
-            {{Guide.ReadScript("grpc.md", "Connect")}}
+            {{Guide.ReadScript("api.md", "Call the gRPC API")}}
             gantry deployment watch hello
             until call StreamServiceLogs '{"name": "hello_web"}' | grep '"text": "ready"'; do :; done
             call GetService '{"name": "hello_web"}'

@@ -57,7 +57,7 @@ public sealed partial class MonitorStackTests
         await LoseNodeAsync(lab);
 
         await lab.RunAsync(
-            $"{Guide.ReadScript("monitoring.md", "Stop the stack")}\n! gantry monitor status || exit 1\ngantry monitor init --yes"
+            $"{Guide.ReadScript("monitoring.md", "Stop the monitor stack")}\n! gantry monitor status || exit 1\ngantry monitor init --yes"
         );
         Assert.NotEmpty(await lab.QueryAsync("min_over_time(gantry_node_up[1h]) == 0"));
     }

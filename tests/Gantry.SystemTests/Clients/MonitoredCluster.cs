@@ -85,7 +85,7 @@ internal sealed class MonitoredCluster : IAsyncDisposable
                 "monitor init --registry $MIRROR",
                 StringComparison.Ordinal
             )}
-            {Guide.ReadScript("monitoring.md", "Receive alerts")}
+            {Guide.ReadScript("monitoring.md", "Receive alerts from Prometheus")}
             """
         );
 

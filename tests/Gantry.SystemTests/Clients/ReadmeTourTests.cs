@@ -15,7 +15,7 @@ public sealed class ReadmeTourTests(Stages stages) : IClassFixture<Stages>
     public async Task The_readme_tour_matches_the_real_terminal_output()
     {
         var ct = TestContext.Current.CancellationToken;
-        var path = Path.Combine(Transcript.Folder(), "..", "..", "..", "..", "docs", "first-stack.md");
+        var path = Path.Combine(Transcript.Folder(), "..", "..", "..", "..", "docs", "getting-started.md");
         var readme = await File.ReadAllTextAsync(path, ct);
         var (begin, end) = (
             readme.IndexOf(TourBegins, StringComparison.Ordinal) + TourBegins.Length,

@@ -27,7 +27,7 @@ public sealed class SingleSignOnTests : IDisposable
         await StartAsync(cluster, node.Machine.Network.Enter);
         await cluster.RunAsync(
             node,
-            $"{Guide.ReadScript("single-sign-on.md", "Log in through a provider")}echo '{PageBrowser.Password}' | gantry user create ann --role admin --password-stdin"
+            $"{Guide.ReadScript("users.md", "Single sign-on")}echo '{PageBrowser.Password}' | gantry user create ann --role admin --password-stdin"
         );
         await using var browser = await PageBrowser.StartAsync(node.Machine.Network, Ct);
         var page = browser.Page;
@@ -115,7 +115,7 @@ public sealed class SingleSignOnTests : IDisposable
         await StartAsync(cluster, enter: []);
         await cluster.RunAsync(
             node,
-            $"ISSUER={Issuer}\n{Guide.ReadScript("single-sign-on.md", "Deploy from CI without a secret")}"
+            $"ISSUER={Issuer}\n{Guide.ReadScript("users.md", "Deploy from CI without a secret")}"
         );
         const string Claims = "repository=acme/shop&ref=refs/tags/v1";
 

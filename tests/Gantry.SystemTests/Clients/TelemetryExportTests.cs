@@ -78,10 +78,10 @@ public sealed class TelemetryExportTests
             $"""
             openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=syslog -addext subjectAltName=IP:127.0.0.1 -keyout key -out syslog-ca.pem 2>&1
             touch received; SYSLOG=127.0.0.1:{tls}
-            {Guide.ReadScript("audit.md", "Forward it to syslog")}
+            {Guide.ReadScript("users.md", "Forward the audit log to syslog")}
             gantry secret create during-outage --generate 20
-            {Guide.ReadScript("audit.md", "Read the audit log")}
-            {Guide.ReadScript("audit.md", "Verify and export it")}
+            {Guide.ReadScript("users.md", "Audit log")}
+            {Guide.ReadScript("users.md", "Verify and export the audit log")}
             grep -q during-outage audit.jsonl
             while gantry audit forward; do :; done
             """

@@ -26,7 +26,7 @@ public sealed class RegistryClientTests
             crane() { {{enter}} crane "$@"; }; oras() { {{enter}} oras "$@"; }; skopeo() { {{enter}} skopeo "$@"; }
             build() { printf 'FROM busybox:1.36\nRUN echo %s > /version\nSTOPSIGNAL SIGKILL\nCMD ["sleep", "600"]\n' $2 | docker build -q --network none -t $1 -; }
             """;
-        await RunAsync($"sudo mount -t tmpfs none /etc/docker; build web one\n{ReadGuide("Log in")}");
+        await RunAsync($"sudo mount -t tmpfs none /etc/docker; build web one\n{ReadGuide("Log in to the registry")}");
 
         await RunAsync(ReadGuide("Push and deploy"));
         Assert.Equal("one", await ReadVersionAsync("shop"));
@@ -70,7 +70,7 @@ public sealed class RegistryClientTests
             build gantry.internal/shop/web:3 three; gantry image push gantry.internal/shop/web:3; docker rmi gantry.internal/shop/web:3
             build example/side:1 side; sed -i s/web:1/web:3/ compose.yaml
             echo '  side: {"{"}image: example/side:1, deploy: {"{"}placement: {"{"}constraints: [node.role == worker]{"}}}"}' >> compose.yaml
-            {Guide.ReadBlocks("registry.md", "Deploy without internet", "sh")[0]}
+            {Guide.ReadBlocks("images.md", "Deploy without internet", "sh")[0]}
             ! gantry bundle create compose.yaml -p shop || exit 1; grep services compose.yaml
             docker rmi example/side:1; gantry image rm gantry.internal/shop/web:3; rm compose.yaml
             cp shop.bundle damaged; printf damage | dd of=damaged bs=1 seek=5000 conv=notrunc
@@ -79,13 +79,13 @@ public sealed class RegistryClientTests
         );
         foreach (var file in (string[])["damaged", "short"])
             (await manager.Admin.RunAsync(Ct, "bundle", "load", file)).Expect(Cli.Output.ExitCode.Validation);
-        await RunAsync(Guide.ReadBlocks("registry.md", "Deploy without internet", "sh")[1]);
+        await RunAsync(Guide.ReadBlocks("images.md", "Deploy without internet", "sh")[1]);
         Assert.Equal("three", await ReadVersionAsync("shop"));
         Assert.Equal("side", await RunAsync("gantry exec shop_side cat /version"));
 
         Task<string> RunAsync(string script) => cluster.RunAsync(manager, $"{setUp}\n{script}");
 
-        static string ReadGuide(string heading) => Guide.ReadScript("registry.md", heading);
+        static string ReadGuide(string heading) => Guide.ReadScript("images.md", heading);
 
         // The worker's engine has built none of the images, and has no login.
         Task<string> ReadVersionAsync(string stack) =>

@@ -68,7 +68,7 @@ public sealed class RestoreTests(LocalEngine engine)
         var before = cluster.Running();
         await old.KillAsync(Ct);
 
-        var steps = Guide.ReadBlocks("backups.md", "Restore the manager", "sh");
+        var steps = Guide.ReadBlocks("recovery.md", "Restore the manager", "sh");
         await using var restored = await ServerProcess.StartAsync(
             LabCluster.CreateServerPlace(spare) with
             {

@@ -47,7 +47,7 @@ public sealed class DisasterRecoveryTests
         foreach (var machine in cluster.Lab.Machines.SkipLast(1))
             await machine.PowerOffAsync(Ct);
 
-        var steps = Guide.ReadBlocks("backups.md", "Without SSH", "sh");
+        var steps = Guide.ReadBlocks("recovery.md", "Recover without SSH", "sh");
         var command = steps[0].Trim();
         await using var restored = await ServerProcess.StartAsync(
             LabCluster.CreateServerPlace(cluster.Lab.Machines[^1]) with

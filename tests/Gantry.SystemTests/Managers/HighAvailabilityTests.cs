@@ -121,7 +121,7 @@ public sealed class HighAvailabilityTests
         var stoppedAt = TimeProvider.System.GetUtcNow();
         survivor.Start();
         await cluster.WaitUntilAsync(() => File.Exists(survivor.SocketPath), "the survivor listens");
-        var steps = Guide.ReadBlocks("lost-quorum.md", "Recover from a surviving manager", "sh");
+        var steps = Guide.ReadBlocks("recovery.md", "Recover from a surviving manager", "sh");
         await cluster.RunAsync(survivor, steps[0]);
         var recovery = await cluster.WaitForStatusAsync(survivor, status =>
             status.Restore?.SilentNodes is ["m1", "m2"]
@@ -176,5 +176,5 @@ public sealed class HighAvailabilityTests
         int CountContainers() => cluster.Nodes.Sum(node => node.Machine.Engine.Running().Count);
     }
 
-    private static string ReadGuide(string heading) => Guide.ReadScript("high-availability.md", heading);
+    private static string ReadGuide(string heading) => Guide.ReadScript("managers.md", heading);
 }

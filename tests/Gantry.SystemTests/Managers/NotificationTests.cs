@@ -30,8 +30,8 @@ public sealed class NotificationTests
             gantry notification add a-slow {receiver.Url}/slow; gantry notification test a-slow >/dev/null 2>&1 &
             HOOK={receiver.Url}/hook
             gantry cluster update --name prod
-            {Guide.ReadScript("notifications.md", "Add a channel")}
-            {Guide.ReadScript("notifications.md", "Silence alerts")}
+            {Guide.ReadScript("monitoring.md", "Add a notification channel")}
+            {Guide.ReadScript("monitoring.md", "Silence alerts")}
             for type in slack ntfy heartbeat; do echo {receiver.Url}/$type | gantry notification add $type - --type $type; done
             gantry notification test slack; gantry notification test ntfy; gantry notification rm a-slow
             """

@@ -78,7 +78,7 @@ public sealed class StandaloneTests
 
         await File.WriteAllTextAsync(
             Path.Combine(node.Folder, "task.json"),
-            Guide.ReadBlocks("standalone.md", "Run a task", "json")[0],
+            Guide.ReadBlocks("api.md", "Run a task", "json")[0],
             Ct
         );
         await RunGuideAsync("Run a task");
@@ -102,7 +102,7 @@ public sealed class StandaloneTests
 
         Task<string> RunAsync(string script) => cluster.RunAsync(node, script);
 
-        Task<string> RunGuideAsync(string heading) => RunAsync(Guide.ReadScript("standalone.md", heading));
+        Task<string> RunGuideAsync(string heading) => RunAsync(Guide.ReadScript("api.md", heading));
     }
 
     [Fact]

@@ -229,7 +229,7 @@ internal static class ManagerCommands
         }
 
         context.Printer.WriteNote(
-            "A manager has all keys of the cluster. If its disk may be in the wrong hands, replace them: see docs/high-availability.md."
+            "A manager has all keys of the cluster. If its disk may be in the wrong hands, replace them: see docs/managers.md."
         );
         return ExitCode.Ok;
     }

@@ -13,7 +13,7 @@ internal static class TaskChangeCommands
     {
         var file = new Option<string>("--file", "-f")
         {
-            Description = "JSON file with the task, or - for standard input. See docs/standalone.md",
+            Description = "JSON file with the task, or - for standard input. See docs/api.md",
             HelpName = "FILE",
             Required = true,
         };

@@ -118,7 +118,7 @@ internal sealed class EtcdFence(EtcdConnection connection, EtcdSettings settings
                 )
                 : new StoreUnavailableException(
                     StoreFailureReason.Io,
-                    $"{ex.Message} The change was not saved. See docs/etcd.md for the settings that etcd needs.",
+                    $"{ex.Message} The change was not saved. See docs/managers.md for the settings that etcd needs.",
                     ex
                 );
         }

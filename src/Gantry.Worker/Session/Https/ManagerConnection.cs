@@ -182,7 +182,7 @@ internal sealed class ManagerConnection : IDisposable
         catch (HttpRequestException ex) when (GetInnermostException(ex) is AuthenticationException)
         {
             throw new WorkerConnectionException(
-                $"{Manager} has a certificate from an unknown CA, or one that is not valid at the time of this machine, {_time.GetUtcNow():u}. If the clocks of both machines are right, the cluster's CA was rotated while this machine was offline, the manager has lost its data, or someone is intercepting the connection. If the CA was rotated, join again with a new token (gantry node token create). The machine then joins as the same node. If the manager has lost its data, keep this node as it is, and see docs/backups.md.",
+                $"{Manager} has a certificate from an unknown CA, or one that is not valid at the time of this machine, {_time.GetUtcNow():u}. If the clocks of both machines are right, the cluster's CA was rotated while this machine was offline, the manager has lost its data, or someone is intercepting the connection. If the CA was rotated, join again with a new token (gantry node token create). The machine then joins as the same node. If the manager has lost its data, keep this node as it is, and see docs/recovery.md.",
                 ex
             );
         }
