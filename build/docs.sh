@@ -16,7 +16,7 @@ build_docs() {
   cp -r build/docs/* $source
   cp src/Gantry.Web/wwwroot/icon.svg $source
   rm -r $source/build/docs
-  write_index $source/docs/decisions "Decision records" '*.md'
+  write_navigation $source/docs/decisions '[0-9]*.md'
   write_index $source/samples Samples '*/README.md'
   # A code host shows the README of a folder. The site needs its name.
   find $source -name '*.md' -exec sed -Ei 's#\]\(((\.\./|docs/)*(decisions|samples(/[a-z-]+)?))\)#](\1/README.md)#g' {} +
@@ -33,5 +33,13 @@ write_index() (
   mapfile -t pages < <(compgen -G "$3" | sort)
   printf '# %s\n\n' "$2" >README.md
   for page in "${pages[@]}"; do echo "- [$(sed -n '1s/^# //p' "$page")]($page)"; done >>README.md
+  write_navigation . "$3"
+)
+
+# write_navigation FOLDER PATTERN: lists the README of a folder and its pages in the navigation.
+write_navigation() (
+  cd "$1"
+  local pages
+  mapfile -t pages < <(compgen -G "$2" | sort)
   printf -- '- href: %s\n' README.md "${pages[@]}" >toc.yml
 )
