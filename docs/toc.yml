@@ -50,6 +50,8 @@
     - href: glossary.md
 - name: For contributors
   items:
+    - href: code-map.md
+    - href: testing.md
     - href: flows/task-running.md
     - href: flows/node-lost.md
     - href: reliability.md

@@ -1,4 +1,5 @@
-# Runs all areas of `./dev test-system` and the summary of the benchmarks each night, and what needs Engine 29 or Ubuntu.
+# Runs all areas of `./dev test-system`, the summary of the benchmarks and an upgrade from the last release each night,
+# and what needs Engine 29 or Ubuntu.
 name: nightly
 
 on:
@@ -76,6 +77,31 @@ jobs:
           ./dev bench summary || true
           [ benchmarks/summary.svg -nt /tmp/started ]
           cat benchmarks/RESULTS.md >>"$GITHUB_STEP_SUMMARY"
+
+  upgrade:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    container:
+      image: debian:12
+      options: --privileged --cgroupns host
+      volumes: [/var/cache/gantry-dev]
+    env:
+      DOTNET_SYSTEM_GLOBALIZATION_INVARIANT: 1
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl git
+      # The last release is built from the history.
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      # The checkout belongs to the runner's user, and git in the container runs as root.
+      - run: git config --global --add safe.directory '*'
+      - run: ./dev test-long upgrade
 
   builder-image:
     runs-on: ubuntu-24.04

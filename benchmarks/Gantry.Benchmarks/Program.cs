@@ -51,7 +51,7 @@ foreach (var benchmark in chosen)
         Console.WriteLine(figure);
 
     // The rows that the summary shows are all from its run, so that the table agrees with it.
-    if (isWholeSummary || !figures.Any(figure => figure.IsHeadline))
+    if (isWholeSummary || figures.All(figure => figure.Comparison is null))
         await results.WriteAsync(benchmark.Name, figures, interrupted.Token);
     measured.AddRange(figures);
 }

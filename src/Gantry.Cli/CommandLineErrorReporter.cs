@@ -59,7 +59,7 @@ internal static class CommandLineErrorReporter
 
     private static CliException DescribeUnmatched(ParseResult parseResult, string word)
     {
-        // The parser skips an unknown first word, as in 'gantry compose up'.
+        // The parser skips an unknown first word, such as the 'compose' of a habit.
         var root = parseResult.RootCommandResult.Command;
         var isHabit = word == parseResult.Tokens[0].Value && HabitHints.Find(root, word) is not null;
         var command = isHabit ? root : parseResult.CommandResult.Command;

@@ -1,4 +1,3 @@
-using Gantry.Store.Tables;
 using Gantry.Model.Certificates;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
@@ -14,6 +13,7 @@ using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Model.Users;
 using Gantry.Model.Volumes;
+using Gantry.Store.Tables;
 
 namespace Gantry.Store;
 

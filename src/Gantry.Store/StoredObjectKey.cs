@@ -1,7 +1,7 @@
 using System.Globalization;
-using Gantry.Store.Tables;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
+using Gantry.Store.Tables;
 
 namespace Gantry.Store;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Gantry.Store.Tables;
 using Gantry.Model.Migrations;
+using Gantry.Store.Tables;
 
 namespace Gantry.Store;
 

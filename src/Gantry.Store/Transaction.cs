@@ -1,8 +1,8 @@
-using Gantry.Store.Tables;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Store.Tables;
 
 namespace Gantry.Store;
 

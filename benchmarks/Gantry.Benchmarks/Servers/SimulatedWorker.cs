@@ -115,9 +115,7 @@ internal sealed class SimulatedWorker : IAsyncDisposable
             WorkerProtocolVersion.Newest,
             Facts
         )
-        {
-            ReadsDeltas = true,
-        };
+        { };
         await manager.CallAsync<WorkerHello, WorkerHelloResponse>(HttpMethod.Post, Path("hello"), hello, session.Token);
         List<Task> parts =
         [

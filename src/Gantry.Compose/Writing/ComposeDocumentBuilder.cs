@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Gantry.Compose.Mapping;
-using Gantry.Compose.Values;
 using Gantry.Model.Api;
 using Gantry.Model.Configs;
 using Gantry.Model.Networks;

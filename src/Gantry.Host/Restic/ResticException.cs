@@ -6,6 +6,7 @@ namespace Gantry.Host.Restic;
 public sealed partial class ResticException(string message, int exitCode = 1) : IOException(message)
 {
     /// <summary>A snapshot was made, but it lacks files of its source that could not be read.</summary>
+    /// <remarks>restic also exits with 3 if the parent snapshot is damaged, and the new one then cannot be restored.</remarks>
     public bool IsIncomplete => exitCode == 3 && !IsUnreadableData(Message);
 
     /// <summary>A check has found damage. It has no exit code of its own.</summary>

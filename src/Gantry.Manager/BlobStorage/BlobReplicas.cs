@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Model.Threading;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.BlobStorage;
 

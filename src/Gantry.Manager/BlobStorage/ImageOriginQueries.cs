@@ -1,6 +1,6 @@
-using Gantry.Store;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
+using Gantry.Store;
 
 namespace Gantry.Manager.BlobStorage;
 

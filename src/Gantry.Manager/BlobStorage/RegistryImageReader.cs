@@ -1,6 +1,6 @@
-using Gantry.Store;
 using Gantry.Model.Images;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 using Gantry.Wire.Images;
 
 namespace Gantry.Manager.BlobStorage;

@@ -1,7 +1,7 @@
-using Gantry.Store;
 using Gantry.Model.Images;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
+using Gantry.Store;
 
 namespace Gantry.Manager.BlobStorage;
 

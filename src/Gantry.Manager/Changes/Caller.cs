@@ -1,11 +1,10 @@
 using System.Collections.ObjectModel;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
-using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Changes;
 

@@ -1,9 +1,9 @@
 using System.Diagnostics;
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
+using Gantry.Store;
 
 namespace Gantry.Manager.Changes;
 

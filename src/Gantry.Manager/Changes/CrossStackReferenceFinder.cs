@@ -1,4 +1,3 @@
-using Gantry.Store;
 using Gantry.Model.Images;
 using Gantry.Model.Ingress;
 using Gantry.Model.Networks;
@@ -6,6 +5,7 @@ using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Changes;
 

@@ -1,8 +1,8 @@
-using Gantry.Orchestration.Dangers;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Dangers;
+using Gantry.Store;
 
 namespace Gantry.Manager.Changes;
 

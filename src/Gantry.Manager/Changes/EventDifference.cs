@@ -1,7 +1,7 @@
-using Gantry.Orchestration.Planning;
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
+using Gantry.Orchestration.Planning;
+using Gantry.Store;
 
 namespace Gantry.Manager.Changes;
 

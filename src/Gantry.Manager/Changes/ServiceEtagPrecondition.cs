@@ -1,5 +1,5 @@
-using Gantry.Store;
 using Gantry.Model.Services;
+using Gantry.Store;
 
 namespace Gantry.Manager.Changes;
 

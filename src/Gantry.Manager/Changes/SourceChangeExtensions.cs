@@ -1,7 +1,7 @@
-using Gantry.Store;
 using Gantry.Model.Secrets;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Changes;
 

@@ -1,8 +1,8 @@
-using Gantry.Orchestration.Dangers;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
 using Gantry.Model.ProjectFiles;
+using Gantry.Orchestration.Dangers;
 
 namespace Gantry.Manager.Changes;
 

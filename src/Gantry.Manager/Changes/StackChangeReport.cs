@@ -1,6 +1,6 @@
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
+using Gantry.Store;
 
 namespace Gantry.Manager.Changes;
 

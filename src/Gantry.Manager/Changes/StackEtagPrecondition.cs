@@ -1,5 +1,5 @@
-using Gantry.Orchestration.Planning;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Planning;
 
 namespace Gantry.Manager.Changes;
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Gantry.Store;
 using Gantry.Model.Images;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
@@ -8,6 +7,7 @@ using Gantry.Model.Settings;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Changes;
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Gantry.Host.Files;
+using Gantry.Store;
 
 namespace Gantry.Manager.Crypto;
 
@@ -39,7 +40,7 @@ internal sealed class EncryptionKeyStore
 
     /// <summary>
     /// Changes a file, or deletes it for null content. With several managers, it replaces the write to this folder, and
-    /// throws <see cref="State.StoreUnavailableException"/> unless a quorum has the change.
+    /// throws <see cref="StoreUnavailableException"/> unless a quorum has the change.
     /// </summary>
     public Action<string, byte[]?>? ReplicatedWrite { get; set; }
 

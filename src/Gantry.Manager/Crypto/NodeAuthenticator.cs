@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Crypto;
 

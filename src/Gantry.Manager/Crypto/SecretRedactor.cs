@@ -2,9 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
-using Gantry.Store;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
+using Gantry.Store;
 
 namespace Gantry.Manager.Crypto;
 

@@ -1,9 +1,9 @@
 using Gantry.Host.Processes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Leadership;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Settings;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Dispatch;

@@ -1,8 +1,8 @@
-using Gantry.Orchestration.Endpoints;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
+using Gantry.Orchestration.Endpoints;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;

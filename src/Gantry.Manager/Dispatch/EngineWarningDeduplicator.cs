@@ -1,6 +1,6 @@
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Dispatch;
 

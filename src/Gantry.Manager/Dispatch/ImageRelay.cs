@@ -1,10 +1,10 @@
 using Gantry.Host.Streams;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Images;
 using Gantry.Model.NodeOperations;
+using Gantry.Store;
 using Gantry.Wire;
 using Gantry.Wire.Images;
 using Microsoft.Extensions.Logging;

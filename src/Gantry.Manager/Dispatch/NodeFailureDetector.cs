@@ -1,6 +1,6 @@
 using Gantry.Manager.Leadership;
-using Gantry.Store;
 using Gantry.Model.Nodes;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Dispatch;

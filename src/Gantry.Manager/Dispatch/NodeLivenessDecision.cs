@@ -1,4 +1,3 @@
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Settings;

@@ -1,9 +1,9 @@
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Dispatch;
 

@@ -1,8 +1,9 @@
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using Gantry.Orchestration.Endpoints;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Endpoints;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;

@@ -1,7 +1,7 @@
 using System.Text;
 using Gantry.Manager.BlobStorage;
-using Gantry.Store;
 using Gantry.Model.Ids;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;

@@ -1,6 +1,7 @@
-using Gantry.Store;
 using Gantry.Model.Images;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Dispatch;
 

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Settings;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;

@@ -1,12 +1,12 @@
 using System.Net;
 using System.Threading.Channels;
 using Gantry.Manager.Crypto;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Wire;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

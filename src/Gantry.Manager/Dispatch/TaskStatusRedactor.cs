@@ -1,6 +1,6 @@
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;

@@ -4,7 +4,6 @@ using System.Text;
 using Gantry.Host.Streams;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Secrets;
@@ -12,6 +11,7 @@ using Gantry.Model.Stacks;
 using Gantry.Model.Threading;
 using Gantry.Orchestration.Queries;
 using Gantry.Orchestration.Usage;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;

@@ -1,13 +1,13 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Access.Masking;
-using Gantry.Manager.Features.Cluster.Nodes;
-using Gantry.Manager.Features.Delivery.RegistryApi;
 using Gantry.Manager.Features.Access.SingleSignOn;
 using Gantry.Manager.Features.Access.Users;
-using Gantry.Store;
+using Gantry.Manager.Features.Cluster.Nodes;
+using Gantry.Manager.Features.Delivery.RegistryApi;
 using Gantry.Manager.Transport;
 using Gantry.Manager.Transport.OpenApi;
+using Gantry.Store;
 using Gantry.Wire;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;

@@ -3,11 +3,11 @@ using Gantry.Host.Restic;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Apps.Ingress;
-using Gantry.Manager.Features.Delivery.Sources;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Store;
+using Gantry.Manager.Features.Delivery.Sources;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
+using Gantry.Store;
 
 namespace Gantry.Manager.Hosting;
 

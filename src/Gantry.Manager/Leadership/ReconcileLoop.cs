@@ -1,9 +1,9 @@
 using Gantry.Host.Processes;
-using Gantry.Orchestration.Reconcile;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Stacks;
 using Gantry.Orchestration.Planning;
+using Gantry.Orchestration.Reconcile;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Leadership;

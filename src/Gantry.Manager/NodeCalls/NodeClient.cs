@@ -1,9 +1,9 @@
 using System.Text.Json;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Threading;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.NodeCalls;

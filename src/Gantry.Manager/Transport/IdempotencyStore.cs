@@ -4,9 +4,9 @@ using System.Text.Json;
 using System.Threading.Channels;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Jobs;
+using Gantry.Store;
 
 namespace Gantry.Manager.Transport;
 

@@ -1,5 +1,5 @@
-using Gantry.Store;
 using Gantry.Model.Api;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Transport;

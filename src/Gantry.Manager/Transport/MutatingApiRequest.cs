@@ -2,11 +2,11 @@ using System.Security.Cryptography;
 using System.Text;
 using Gantry.Client;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Users;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

@@ -52,7 +52,9 @@ internal abstract class NamedResourceRoutes<TStored, TBody, TItem>(StateStore st
     /// <summary>Returns the object that the path names.</summary>
     protected TStored Get(HttpContext http, Snapshot state) =>
         state.FindByName<TStored>(ReadName(http))
-        ?? throw ApiProblemFactory.CreateNotFound($"There is no {Resource.Noun} '{ReadName(http)}'. List them with '{Resource.ListCommand}'.");
+        ?? throw ApiProblemFactory.CreateNotFound(
+            $"There is no {Resource.Noun} '{ReadName(http)}'. List them with '{Resource.ListCommand}'."
+        );
 
     protected void CheckPreconditions(Snapshot state, MutatingApiRequest request)
     {
@@ -65,20 +67,26 @@ internal abstract class NamedResourceRoutes<TStored, TBody, TItem>(StateStore st
         var name = ReadName(request.Http);
         var current = FindRevision(state, name);
         if (request.MustBeNew && current is not null)
-            throw ApiProblemFactory.CreatePreconditionFailed($"The {Resource.Noun} '{name}' already exists. Retry without If-None-Match to replace it.");
+            throw ApiProblemFactory.CreatePreconditionFailed(
+                $"The {Resource.Noun} '{name}' already exists. Retry without If-None-Match to replace it."
+            );
         if (request.GetExpectedRevision(Resource.Noun) is not { } expected || current == expected)
             return;
 
         var change = current is null ? "was removed" : $"is at revision {current}";
-        throw ApiProblemFactory.CreatePreconditionFailed($"The {Resource.Noun} '{name}' {change}, but the request expects revision {expected}. Nothing was changed. Read it again, then retry.");
+        throw ApiProblemFactory.CreatePreconditionFailed(
+            $"The {Resource.Noun} '{name}' {change}, but the request expects revision {expected}. Nothing was changed. Read it again, then retry."
+        );
     }
 
     protected void Record(Transaction tx, ResourceEvent change, Actor actor) =>
         tx.AddEvent(actor.CreateEvent(time.GetUtcNow(), change.Type, $"{actor} {change.Text}."));
 
-    private static ClusterRevision? FindRevision(Snapshot state, string name) => state.GetModifiedRevision(StoredObjectKey.FromName<TStored>(name));
+    private static ClusterRevision? FindRevision(Snapshot state, string name) =>
+        state.GetModifiedRevision(StoredObjectKey.FromName<TStored>(name));
 
-    private string ReadName(HttpContext http) => NormalizeName(http.GetRouteText(Resource.Put.Route.Path.Split('{', '}')[1]));
+    private string ReadName(HttpContext http) =>
+        NormalizeName(http.GetRouteText(Resource.Put.Route.Path.Split('{', '}')[1]));
 
     private RouteMetadata CreateMetadata(string summary) =>
         new(Resource.ChangeAccess, summary) { Headers = Resource.HasETag ? ApiRouteTable.CreationHeaders : [] };
@@ -104,7 +112,9 @@ internal abstract class NamedResourceRoutes<TStored, TBody, TItem>(StateStore st
         TStored Put(Transaction tx)
         {
             CheckPreconditions(tx.State, request);
-            var stored = tx.State.FindByName<TStored>(name) is { } previous ? Merge(created, previous, request.ReadBody()) : created;
+            var stored = tx.State.FindByName<TStored>(name) is { } previous
+                ? Merge(created, previous, request.ReadBody())
+                : created;
             tx.Put(stored);
             Record(tx, OnPut(tx, stored, request), request.Actor);
             return stored;

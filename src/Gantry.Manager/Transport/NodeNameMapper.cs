@@ -1,5 +1,5 @@
-using Gantry.Store;
 using Gantry.Model.Ids;
+using Gantry.Store;
 
 namespace Gantry.Manager.Transport;
 

@@ -1,12 +1,12 @@
 using System.Globalization;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Transport;

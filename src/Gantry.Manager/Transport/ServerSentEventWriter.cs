@@ -9,10 +9,11 @@ namespace Gantry.Manager.Transport;
 internal sealed class ServerSentEventWriter(HttpResponse response)
 {
     /// <summary>The type of the event that is being written, by which it is masked.</summary>
-public JsonTypeInfo? DataType { get; private set; }
+    public JsonTypeInfo? DataType { get; private set; }
 
-public void Begin() {
-response.HttpContext.Features.Set(this);
+    public void Begin()
+    {
+        response.HttpContext.Features.Set(this);
         response.ContentType = "text/event-stream";
         response.Headers.CacheControl = "no-store";
 
@@ -58,7 +59,7 @@ response.HttpContext.Features.Set(this);
     )
     {
         DataType = type;
-await response.WriteAsync(upTo is { } id ? $"event: {name}\nid: {id}\ndata: " : $"event: {name}\ndata: ", ct);
+        await response.WriteAsync(upTo is { } id ? $"event: {name}\nid: {id}\ndata: " : $"event: {name}\ndata: ", ct);
         await response.Body.WriteAsync(JsonSerializer.SerializeToUtf8Bytes(data, type), ct);
         await response.WriteAsync("\n\n", ct);
     }

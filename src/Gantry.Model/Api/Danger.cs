@@ -1,5 +1,5 @@
-using Gantry.Model.Json;
 using Gantry.Model.Ids;
+using Gantry.Model.Json;
 
 namespace Gantry.Model.Api;
 
@@ -8,7 +8,12 @@ namespace Gantry.Model.Api;
 /// <param name="Subject">A volume, a path, a secret or a service; the stack, if it would lose all its services or its variables.</param>
 /// <param name="Name">What accepts it, in the query parameter <c>accept</c>. Other data in the same volume gets another name.</param>
 /// <param name="Message">What would happen, and how to avoid it.</param>
-public sealed record Danger(string Kind, string Subject, string Name, [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message)
+public sealed record Danger(
+    string Kind,
+    string Subject,
+    string Name,
+    [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message
+)
 {
     public const string SecondWriter = "second-writer";
     public const string EmptyStart = "empty-start";

@@ -5,7 +5,11 @@ namespace Gantry.Model.Conditions;
 /// <summary>A protection that a cluster lacks. Unlike a <see cref="Api.Condition"/>, it is no fault, and can be accepted.</summary>
 /// <param name="Name">What <c>gantry cluster update --accept</c> calls it.</param>
 /// <param name="Command">Mends it.</param>
-public sealed record ClusterRisk(string Name, [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message, string Command)
+public sealed record ClusterRisk(
+    string Name,
+    [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message,
+    string Command
+)
 {
     public static readonly ClusterRisk LocalBackups = new(
         "local-backups",

@@ -159,7 +159,13 @@ public sealed record TaskOutcome(TaskId TaskId, string Task, string? Node, strin
 /// <param name="Task">Its name, for example <c>shop_web.1</c>.</param>
 /// <param name="Node">Null if it never had one.</param>
 /// <param name="Reason">User-facing text.</param>
-public sealed record TaskFailure(TaskId TaskId, string Task, string? Node, TaskFailurePhase Phase, [property: Masked(QuotesContainer = true)] string Reason)
+public sealed record TaskFailure(
+    TaskId TaskId,
+    string Task,
+    string? Node,
+    TaskFailurePhase Phase,
+    [property: Masked(QuotesContainer = true)] string Reason
+)
 {
     /// <summary>Null when it did not run, or still does.</summary>
     public int? ExitCode { get; init; }

@@ -1,12 +1,16 @@
-using Gantry.Model.Json;
 using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
+using Gantry.Model.Json;
 
 namespace Gantry.Model.Events;
 
 /// <summary>Something that happened, for users and for tools that watch. Immutable once written.</summary>
 /// <param name="Type">Noun and verb, for example <c>task.failed</c>: see <see cref="EventType"/>.</param>
-public sealed record ClusterEvent(DateTimeOffset At, string Type, [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message)
+public sealed record ClusterEvent(
+    DateTimeOffset At,
+    string Type,
+    [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message
+)
 {
     public string? Stack { get; init; }
 

@@ -1,5 +1,5 @@
-using Gantry.Model.Json;
 using System.Security.Cryptography;
+using Gantry.Model.Json;
 
 namespace Gantry.Model.Ingress;
 

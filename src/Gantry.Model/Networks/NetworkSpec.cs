@@ -1,8 +1,8 @@
-using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
+using Gantry.Model.Json;
 
 namespace Gantry.Model.Networks;
 

@@ -6,7 +6,11 @@ namespace Gantry.Model.Nodes;
 /// <param name="Type">A <see cref="NodeProblemType"/>, or a type of a newer worker.</param>
 /// <param name="Message">For display.</param>
 /// <param name="Since">When a manager first learned of it. Null in a report.</param>
-public sealed record NodeProblem(string Type, [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message, DateTimeOffset? Since = null)
+public sealed record NodeProblem(
+    string Type,
+    [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message,
+    DateTimeOffset? Since = null
+)
 {
     public const string StalledDiskMessage = "writes to its data directory hang, so it cannot stop tasks";
 

@@ -1,6 +1,6 @@
-using Gantry.Model.Json;
 using System.Text.Json.Serialization;
 using Gantry.Model.Conditions;
+using Gantry.Model.Json;
 
 namespace Gantry.Model.Notifications;
 
@@ -10,7 +10,13 @@ namespace Gantry.Model.Notifications;
 /// <param name="Title">One short sentence.</param>
 /// <param name="Reason">The cause, as <c>gantry explain</c> gives it.</param>
 /// <param name="Fix">What to do next, usually with a command.</param>
-public sealed record Alert(string Kind, string Subject, string Title, [property: Masked(QuotesContainer = true)] string Reason, string Fix)
+public sealed record Alert(
+    string Kind,
+    string Subject,
+    string Title,
+    [property: Masked(QuotesContainer = true)] string Reason,
+    string Fix
+)
 {
     /// <summary>The stacks that it affects.</summary>
     public IReadOnlyList<string> Stacks

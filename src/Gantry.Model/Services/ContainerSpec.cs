@@ -1,5 +1,5 @@
-using Gantry.Model.Json;
 using System.Collections.ObjectModel;
+using Gantry.Model.Json;
 using Gantry.Model.Secrets;
 
 namespace Gantry.Model.Services;
@@ -329,7 +329,10 @@ public sealed record ContainerSpec(string Image)
 }
 
 /// <summary>The engine's log driver and its options.</summary>
-public sealed record LogDriverConfig(string Driver, [property: Masked(MaskRule.UnlessLiteral)] IReadOnlyDictionary<string, string> Options)
+public sealed record LogDriverConfig(
+    string Driver,
+    [property: Masked(MaskRule.UnlessLiteral)] IReadOnlyDictionary<string, string> Options
+)
 {
     /// <summary>Used where the file sets no limit, because the engine's own default grows until the disk is full.</summary>
     public static readonly LogDriverConfig Default = new(

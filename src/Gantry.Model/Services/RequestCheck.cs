@@ -18,4 +18,7 @@ public sealed record RequestCheck(DateTimeOffset RolloutStartedAt)
 
 /// <summary>A lasting high share of requests with status 500 or above.</summary>
 /// <param name="Message">The counts, and the release that came before them.</param>
-public sealed record FailingRequests(DateTimeOffset Since, [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message);
+public sealed record FailingRequests(
+    DateTimeOffset Since,
+    [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message
+);

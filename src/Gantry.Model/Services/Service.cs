@@ -1,8 +1,8 @@
-using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 using Gantry.Model.Ingress;
+using Gantry.Model.Json;
 
 namespace Gantry.Model.Services;
 
@@ -336,7 +336,11 @@ public sealed record Service(
 /// </summary>
 /// <param name="ToRevision">The restored revision.</param>
 /// <param name="Reason">Why the update failed, for display.</param>
-public sealed record RecordedRollback(int ToRevision, [property: Masked(QuotesContainer = true)] string Reason, DateTimeOffset At)
+public sealed record RecordedRollback(
+    int ToRevision,
+    [property: Masked(QuotesContainer = true)] string Reason,
+    DateTimeOffset At
+)
 {
     /// <summary>Whether a user requested the rollback, as opposed to a failed update causing it.</summary>
     public bool IsRequested { get; init; }

@@ -1,6 +1,6 @@
-using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using Gantry.Model.Ingress;
+using Gantry.Model.Json;
 
 namespace Gantry.Model.Services;
 

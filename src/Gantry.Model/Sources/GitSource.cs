@@ -1,6 +1,6 @@
-using Gantry.Model.Json;
 using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
+using Gantry.Model.Json;
 using Gantry.Model.Secrets;
 
 namespace Gantry.Model.Sources;
@@ -117,7 +117,11 @@ public sealed record GitSource(string Stack, GitSettings Settings, byte[] Sealed
 
 /// <summary>The images that a commit needs, and their registries do not have yet.</summary>
 /// <param name="Reason">The answer for the first of them.</param>
-public sealed record ImageWait(IReadOnlyList<string> Images, [property: Masked(QuotesContainer = true)] string Reason, DateTimeOffset Since);
+public sealed record ImageWait(
+    IReadOnlyList<string> Images,
+    [property: Masked(QuotesContainer = true)] string Reason,
+    DateTimeOffset Since
+);
 
 /// <summary>A change of variables that an image is built from. It is released with the commit, after the build.</summary>
 /// <param name="RunningCommit">The hash of the commit that ran when it was made; null if the last commit did not run.</param>
@@ -132,4 +136,7 @@ public sealed record VariableAttempt(
 }
 
 /// <summary>Why a stack does not follow its repository.</summary>
-public sealed record SourceProblem([property: Masked(MaskRule.Message, QuotesContainer = true)] string Message, DateTimeOffset Since);
+public sealed record SourceProblem(
+    [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message,
+    DateTimeOffset Since
+);

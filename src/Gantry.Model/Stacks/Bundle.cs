@@ -1,6 +1,6 @@
-using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
+using Gantry.Model.Json;
 
 namespace Gantry.Model.Stacks;
 

@@ -1,6 +1,6 @@
-using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
+using Gantry.Model.Json;
 using Gantry.Model.Services;
 
 namespace Gantry.Model.Stacks;
@@ -115,4 +115,7 @@ public sealed record Stack(
 }
 
 /// <summary>An unexpected error while a stack was reconciled.</summary>
-public sealed record ReconcileFailure([property: Masked(MaskRule.Message, QuotesContainer = true)] string Message, DateTimeOffset Since);
+public sealed record ReconcileFailure(
+    [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message,
+    DateTimeOffset Since
+);

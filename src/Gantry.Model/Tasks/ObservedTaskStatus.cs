@@ -1,6 +1,6 @@
-using Gantry.Model.Json;
 using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
+using Gantry.Model.Json;
 
 namespace Gantry.Model.Tasks;
 
@@ -10,7 +10,11 @@ namespace Gantry.Model.Tasks;
 /// </summary>
 /// <param name="At">The writer's clock: shown to people, never compared.</param>
 /// <param name="Message">One sentence for display: what it is waiting for, or why it ended.</param>
-public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message = "")
+public sealed record ObservedTaskStatus(
+    TaskState State,
+    DateTimeOffset At,
+    [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message = ""
+)
 {
     public string? ContainerId { get; init; }
 
@@ -101,6 +105,7 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, [pro
     public string? HealthOutput { get; init; }
 
     /// <summary>The last 20 lines that it wrote, at most 4 KB. Null unless it failed.</summary>
+    [Masked(MaskRule.Message, QuotesContainer = true)]
     public string? LastOutput { get; init; }
 
     /// <summary>Whether the task has ended and its container was removed: its output can no longer be read.</summary>

@@ -1,14 +1,14 @@
 using System.Diagnostics.Metrics;
 using Gantry.Client.Routes;
-using Gantry.Manager.Features.Observe.Telemetry;
 using Gantry.Manager.Features.Access.Users;
-using Gantry.Store;
+using Gantry.Manager.Features.Observe.Telemetry;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Managers;
 using Gantry.Nodes.Http;
 using Gantry.Nodes.Replication;
 using Gantry.Nodes.Workers;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Nodes.Managers;

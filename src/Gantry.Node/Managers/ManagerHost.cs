@@ -3,11 +3,11 @@ using System.Security.Cryptography;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Observe.Telemetry;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Nodes.Components;
 using Gantry.Nodes.Http;
 using Gantry.Nodes.Replication;
+using Gantry.Store;
 using Gantry.Wire;
 using Microsoft.Extensions.Logging;
 

@@ -1,5 +1,6 @@
 using Gantry.Manager.Features.Cluster.Managers;
 using Gantry.Model.Ids;
+using Gantry.Nodes.Workers;
 using Gantry.Store;
 
 namespace Gantry.Nodes.Managers;

@@ -1,9 +1,9 @@
-using Gantry.Store;
 using Gantry.Nodes.Platform;
 using Gantry.Nodes.Replication;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
 using Gantry.Nodes.Workers;
+using Gantry.Store;
 using Gantry.Worker.Docker.Usage;
 using Gantry.Worker.Session.Https;
 using Microsoft.Extensions.Logging;

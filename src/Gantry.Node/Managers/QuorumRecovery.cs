@@ -4,12 +4,12 @@ using Gantry.Backup.Recovery;
 using Gantry.Host.Files;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Features.Data.Backups;
-using Gantry.Store;
-using Gantry.Store.Etcd;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
 using Gantry.Nodes.Replication;
 using Gantry.Nodes.Storage;
+using Gantry.Store;
+using Gantry.Store.Etcd;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Nodes.Managers;

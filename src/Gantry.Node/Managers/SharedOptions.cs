@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Apps.Ingress;
 using Gantry.Manager.Features.Access.SingleSignOn;
+using Gantry.Manager.Features.Apps.Ingress;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Nodes.Settings;

@@ -1,7 +1,7 @@
-using Gantry.Orchestration.Planning.Conditions;
 using Gantry.Model.Conditions;
 using Gantry.Model.Notifications;
 using Gantry.Nodes.Workers;
+using Gantry.Orchestration.Planning.Conditions;
 
 namespace Gantry.Nodes.Managers;
 

@@ -3,10 +3,10 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Gantry.Host.Files;
 using Gantry.Manager.Crypto;
-using Gantry.Store.Etcd;
 using Gantry.Model.Managers;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
+using Gantry.Store.Etcd;
 
 namespace Gantry.Nodes.Replication;
 

@@ -7,10 +7,10 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Gantry.Host.Streams;
-using Gantry.Store.Etcd;
 using Gantry.Model.Threading;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
+using Gantry.Store.Etcd;
 
 namespace Gantry.Nodes.Replication;
 

@@ -1,7 +1,7 @@
-using Gantry.Store;
-using Gantry.Store.Etcd;
 using Gantry.Model.Api;
 using Gantry.Model.Managers;
+using Gantry.Store;
+using Gantry.Store.Etcd;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Nodes.Replication;

@@ -1,10 +1,10 @@
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Observe.Events;
-using Gantry.Store;
-using Gantry.Store.Etcd;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Nodes.Storage;
+using Gantry.Store;
+using Gantry.Store.Etcd;
 
 namespace Gantry.Nodes.Replication;
 

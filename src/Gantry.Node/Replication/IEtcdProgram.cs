@@ -1,6 +1,6 @@
-using Gantry.Store.Etcd;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
+using Gantry.Store.Etcd;
 
 namespace Gantry.Nodes.Replication;
 

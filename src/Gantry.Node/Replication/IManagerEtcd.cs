@@ -1,5 +1,6 @@
-using Gantry.Store.Etcd;
 using Gantry.Model.Managers;
+using Gantry.Store;
+using Gantry.Store.Etcd;
 
 namespace Gantry.Nodes.Replication;
 
@@ -25,7 +26,7 @@ internal interface IManagerEtcd : IAsyncDisposable
     Task<bool> IsLeaderAsync(CancellationToken ct);
 
     /// <summary>Checks that the store is still the one of this manager, before the manager ends another's term.</summary>
-    /// <exception cref="Manager.State.StoreOpenException">It is not.</exception>
+    /// <exception cref="StoreOpenException">It is not.</exception>
     /// <exception cref="EtcdRequestException">etcd has no quorum.</exception>
     Task EnsureCanLeadAsync(CancellationToken ct);
 

@@ -1,10 +1,10 @@
 using System.Text.Json;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Observe.Events;
-using Gantry.Store;
 using Gantry.Model.Managers;
 using Gantry.Nodes.Storage;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Nodes.Replication;
 

@@ -1,6 +1,6 @@
-using Gantry.Store.Etcd;
 using Gantry.Model.Managers;
 using Gantry.Nodes.Managers;
+using Gantry.Store.Etcd;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Nodes.Roles;

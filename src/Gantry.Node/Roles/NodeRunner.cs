@@ -1,8 +1,6 @@
 using Gantry.Backup.Archive;
 using Gantry.Backup.Recovery;
 using Gantry.Backup.Storage;
-using Gantry.Store;
-using Gantry.Store.Etcd;
 using Gantry.Model.Nodes;
 using Gantry.Nodes.Http;
 using Gantry.Nodes.Managers;
@@ -10,6 +8,8 @@ using Gantry.Nodes.Platform;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
 using Gantry.Nodes.Workers;
+using Gantry.Store;
+using Gantry.Store.Etcd;
 using Gantry.Worker.StateFiles;
 
 namespace Gantry.Nodes.Roles;

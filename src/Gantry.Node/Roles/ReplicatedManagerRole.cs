@@ -1,10 +1,10 @@
-using Gantry.Store;
-using Gantry.Store.Etcd;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
 using Gantry.Model.Threading;
 using Gantry.Nodes.Managers;
 using Gantry.Nodes.Replication;
+using Gantry.Store;
+using Gantry.Store.Etcd;
 using Gantry.Worker.Session.Https;
 using Microsoft.Extensions.Logging;
 

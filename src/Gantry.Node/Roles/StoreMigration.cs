@@ -3,15 +3,15 @@ using Gantry.Host.Files;
 using Gantry.Host.Processes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Cluster.Managers;
-using Gantry.Store;
-using Gantry.Store.Etcd;
-using Gantry.Store.Sqlite;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Nodes.Managers;
 using Gantry.Nodes.Replication;
 using Gantry.Nodes.Storage;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
+using Gantry.Store.Etcd;
+using Gantry.Store.Sqlite;
 using Gantry.Worker.Session.Https;
 using Microsoft.Extensions.Logging;
 

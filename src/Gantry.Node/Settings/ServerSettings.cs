@@ -1,10 +1,10 @@
 using System.Net;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Apps.Ingress;
 using Gantry.Manager.Features.Access.SingleSignOn;
-using Gantry.Store.Etcd;
+using Gantry.Manager.Features.Apps.Ingress;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
+using Gantry.Store.Etcd;
 using Gantry.Worker.ContainerLogs;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Ingress;

@@ -1,8 +1,8 @@
 using System.Text;
 using Gantry.Host.Files;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Store;
 
 namespace Gantry.Nodes.Storage;
 

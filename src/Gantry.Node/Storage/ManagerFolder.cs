@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using Gantry.Host.Files;
-using Gantry.Store;
 using Gantry.Model.Managers;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Nodes.Storage;

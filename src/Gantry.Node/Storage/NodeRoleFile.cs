@@ -1,6 +1,6 @@
 using Gantry.Host.Files;
-using Gantry.Store;
 using Gantry.Model.Nodes;
+using Gantry.Store;
 
 namespace Gantry.Nodes.Storage;
 

@@ -1,11 +1,11 @@
 using Gantry.Host.Processes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Observe.Events;
+using Gantry.Model.Ids;
+using Gantry.Nodes.Settings;
 using Gantry.Store;
 using Gantry.Store.Etcd;
 using Gantry.Store.Sqlite;
-using Gantry.Model.Ids;
-using Gantry.Nodes.Settings;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Nodes.Storage;

@@ -74,7 +74,7 @@ internal sealed class InProcessManagerClient(IManagerClient manager) : IManagerC
         {
             return await call;
         }
-        catch (Manager.State.StoreUnavailableException ex)
+        catch (Store.StoreUnavailableException ex)
         {
             throw new WorkerConnectionException(ex.Message, ex);
         }

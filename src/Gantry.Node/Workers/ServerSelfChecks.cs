@@ -1,8 +1,8 @@
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
+using Gantry.Store;
 using Gantry.Worker.Docker.Usage;
 
 namespace Gantry.Nodes.Workers;

@@ -1,6 +1,6 @@
-using Gantry.Store;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Allocate;
 

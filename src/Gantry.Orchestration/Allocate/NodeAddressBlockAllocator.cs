@@ -1,7 +1,7 @@
 using System.Net;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
+using Gantry.Store;
 using Blocks = System.Collections.Generic.IReadOnlyDictionary<
     Gantry.Model.Ids.NodeId,
     System.Collections.Generic.IReadOnlyList<string>

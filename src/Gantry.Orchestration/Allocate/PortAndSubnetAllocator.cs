@@ -1,8 +1,8 @@
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Allocate;
 

@@ -1,8 +1,8 @@
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Dangers;
 

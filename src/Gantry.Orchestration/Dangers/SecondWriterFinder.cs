@@ -1,10 +1,10 @@
-using Gantry.Orchestration.Schedule.Filters;
-using Gantry.Orchestration.Volumes;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Schedule.Filters;
+using Gantry.Orchestration.Volumes;
 
 namespace Gantry.Orchestration.Dangers;
 

@@ -1,7 +1,7 @@
-using Gantry.Orchestration.Schedule.Filters;
-using Gantry.Orchestration.Volumes;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Schedule.Filters;
+using Gantry.Orchestration.Volumes;
 
 namespace Gantry.Orchestration.Dangers;
 

@@ -1,6 +1,6 @@
-using Gantry.Orchestration.Volumes;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Volumes;
 
 namespace Gantry.Orchestration.Dangers;
 

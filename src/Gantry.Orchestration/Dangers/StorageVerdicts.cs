@@ -1,6 +1,6 @@
-using Gantry.Orchestration.Volumes;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Volumes;
 
 namespace Gantry.Orchestration.Dangers;
 

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
-using Gantry.Store;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
+using Gantry.Orchestration.Queries;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Orchestration.Endpoints;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
-using Gantry.Store;
 using Gantry.Model.Ids;
+using Gantry.Orchestration.Queries;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Orchestration.Endpoints;

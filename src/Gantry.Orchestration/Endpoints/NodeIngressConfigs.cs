@@ -1,10 +1,10 @@
-using Gantry.Store;
 using Gantry.Model.Certificates;
 using Gantry.Model.Ids;
 using Gantry.Model.Ingress;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Endpoints;
 

@@ -1,8 +1,8 @@
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Ingress;
 using Gantry.Model.Services;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Orchestration.Endpoints;

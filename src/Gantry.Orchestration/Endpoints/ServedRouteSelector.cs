@@ -1,6 +1,6 @@
-using Gantry.Store;
 using Gantry.Model.Ingress;
 using Gantry.Model.Services;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Endpoints;
 

@@ -1,11 +1,11 @@
 using System.Net;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Ingress;
 using Gantry.Model.Networks;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Endpoints;
 

@@ -1,8 +1,9 @@
 using System.Net;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Endpoints;
 

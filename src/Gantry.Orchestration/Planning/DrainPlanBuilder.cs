@@ -1,9 +1,9 @@
-using Gantry.Orchestration.Reconcile;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Reconcile;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning;
 

@@ -1,9 +1,9 @@
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning;
 

@@ -1,7 +1,7 @@
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning;
 

@@ -1,3 +1,6 @@
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
 using Gantry.Orchestration.Allocate;
 using Gantry.Orchestration.Planning.Rebalancing;
 using Gantry.Orchestration.Reconcile;
@@ -7,9 +10,6 @@ using Gantry.Orchestration.Reconcile.Stacks;
 using Gantry.Orchestration.Schedule;
 using Gantry.Orchestration.Volumes;
 using Gantry.Store;
-using Gantry.Model.Ids;
-using Gantry.Model.Services;
-using Gantry.Model.Tasks;
 
 namespace Gantry.Orchestration.Planning;
 

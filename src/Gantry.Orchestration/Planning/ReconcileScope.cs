@@ -1,6 +1,4 @@
 using System.Collections.ObjectModel;
-using Gantry.Orchestration.Reconcile;
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
@@ -10,6 +8,8 @@ using Gantry.Model.Settings;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Reconcile;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning;
 

@@ -1,7 +1,7 @@
-using Gantry.Store;
 using Gantry.Model.Certificates;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning;
 

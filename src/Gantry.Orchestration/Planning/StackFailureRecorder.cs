@@ -1,8 +1,8 @@
-using Gantry.Orchestration.Reconcile.Rollouts;
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Reconcile.Rollouts;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning;
 

@@ -1,8 +1,3 @@
-using Gantry.Orchestration.Reconcile;
-using Gantry.Orchestration.Reconcile.Stacks;
-using Gantry.Orchestration.Schedule;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
@@ -11,6 +6,11 @@ using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Reconcile;
+using Gantry.Orchestration.Reconcile.Stacks;
+using Gantry.Orchestration.Schedule;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Orchestration.Planning;

@@ -1,7 +1,7 @@
-using Gantry.Orchestration.Reconcile;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Reconcile;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning;
 

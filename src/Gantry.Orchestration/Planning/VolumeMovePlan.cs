@@ -1,11 +1,11 @@
-using Gantry.Orchestration.Schedule;
-using Gantry.Orchestration.Schedule.Filters;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Schedule;
+using Gantry.Orchestration.Schedule.Filters;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning;
 

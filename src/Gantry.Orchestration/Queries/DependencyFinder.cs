@@ -1,5 +1,4 @@
 using Gantry.Model.Services;
-using Gantry.Store;
 
 namespace Gantry.Orchestration.Queries;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
-using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Orchestration.Queries;

@@ -1,4 +1,3 @@
-using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Orchestration.Queries;

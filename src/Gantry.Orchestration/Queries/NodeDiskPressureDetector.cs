@@ -1,5 +1,4 @@
 using Gantry.Model.Nodes;
-using Gantry.Store;
 
 namespace Gantry.Orchestration.Queries;
 

@@ -1,6 +1,5 @@
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
-using Gantry.Store;
 
 namespace Gantry.Orchestration.Queries;
 

@@ -1,8 +1,8 @@
 using System.Net;
-using Gantry.Store;
 using Gantry.Model.Networks;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Reconcile;
 

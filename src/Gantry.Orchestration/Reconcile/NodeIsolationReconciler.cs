@@ -1,7 +1,7 @@
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Reconcile;
 

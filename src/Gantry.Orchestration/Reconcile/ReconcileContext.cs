@@ -1,7 +1,7 @@
 using System.Collections.ObjectModel;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Reconcile;
 

@@ -1,6 +1,6 @@
-using Gantry.Store;
 using Gantry.Model.Services;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Reconcile;
 

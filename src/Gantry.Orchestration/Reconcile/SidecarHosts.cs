@@ -1,7 +1,7 @@
-using Gantry.Orchestration.Reconcile.Rollouts;
-using Gantry.Store;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Reconcile.Rollouts;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Reconcile;
 

@@ -1,8 +1,8 @@
-using Gantry.Orchestration.Reconcile.Rollouts;
-using Gantry.Orchestration.Volumes;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Reconcile.Rollouts;
+using Gantry.Orchestration.Volumes;
 
 namespace Gantry.Orchestration.Reconcile;
 

@@ -1,10 +1,10 @@
 using System.Collections.ObjectModel;
-using Gantry.Orchestration.Schedule.Filters;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Schedule.Filters;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Schedule;
 

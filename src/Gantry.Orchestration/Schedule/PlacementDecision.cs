@@ -1,6 +1,6 @@
-using Gantry.Orchestration.Schedule.Scoring;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Schedule.Scoring;
 
 namespace Gantry.Orchestration.Schedule;
 

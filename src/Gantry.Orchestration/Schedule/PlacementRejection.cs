@@ -1,5 +1,5 @@
-using Gantry.Orchestration.Schedule.Filters;
 using Gantry.Model.Ids;
+using Gantry.Orchestration.Schedule.Filters;
 
 namespace Gantry.Orchestration.Schedule;
 

@@ -1,8 +1,8 @@
 using System.Collections.ObjectModel;
-using Gantry.Orchestration.Schedule.Filters;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Schedule.Filters;
 
 namespace Gantry.Orchestration.Schedule;
 

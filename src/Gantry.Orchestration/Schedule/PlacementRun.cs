@@ -1,5 +1,5 @@
-using Gantry.Orchestration.Schedule.Scoring;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Schedule.Scoring;
 
 namespace Gantry.Orchestration.Schedule;
 

@@ -1,6 +1,6 @@
-using Gantry.Orchestration.Schedule.Filters;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Schedule.Filters;
 
 namespace Gantry.Orchestration.Schedule;
 

@@ -1,5 +1,5 @@
-using Gantry.Store;
 using Gantry.Model.Nodes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Schedule;
 

@@ -1,7 +1,7 @@
-using Gantry.Orchestration.Schedule.Scoring;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Schedule.Scoring;
 
 namespace Gantry.Orchestration.Schedule;
 

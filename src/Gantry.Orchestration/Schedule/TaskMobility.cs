@@ -1,6 +1,6 @@
+using Gantry.Model.Services;
 using Gantry.Orchestration.Volumes;
 using Gantry.Store;
-using Gantry.Model.Services;
 
 namespace Gantry.Orchestration.Schedule;
 

@@ -1,7 +1,7 @@
-using Gantry.Orchestration.Schedule.Filters;
-using Gantry.Orchestration.Schedule.Scoring;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Orchestration.Schedule.Filters;
+using Gantry.Orchestration.Schedule.Scoring;
 
 namespace Gantry.Orchestration.Schedule;
 

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
-using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Orchestration.Usage;

@@ -1,6 +1,5 @@
 using Gantry.Model.Api;
 using Gantry.Model.Ingress;
-using Gantry.Store;
 
 namespace Gantry.Orchestration.Usage;
 

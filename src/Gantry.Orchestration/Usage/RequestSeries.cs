@@ -1,5 +1,3 @@
-using Gantry.Store;
-
 namespace Gantry.Orchestration.Usage;
 
 /// <summary>The requests to one service, in the steps of a <see cref="ResourceUsageSeries"/>. Not thread-safe.</summary>

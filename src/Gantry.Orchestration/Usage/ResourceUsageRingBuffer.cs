@@ -1,5 +1,4 @@
 using Gantry.Model.Api;
-using Gantry.Store;
 
 namespace Gantry.Orchestration.Usage;
 

@@ -1,10 +1,10 @@
 using System.Globalization;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Volumes;
 

@@ -1,5 +1,5 @@
-using Gantry.Store;
 using Gantry.Model.Backups;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Volumes;
 

@@ -1,10 +1,10 @@
 using System.Runtime.CompilerServices;
-using Gantry.Store;
 using Gantry.Model.Backups;
 using Gantry.Model.Nodes;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Volumes;
 

@@ -1,11 +1,11 @@
 using System.Globalization;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Volumes;
 

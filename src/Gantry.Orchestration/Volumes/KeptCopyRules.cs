@@ -1,7 +1,7 @@
-using Gantry.Store;
 using Gantry.Model.Backups;
 using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Volumes;
 

@@ -1,8 +1,8 @@
-using Gantry.Store;
 using Gantry.Model.Backups;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Volumes;
 

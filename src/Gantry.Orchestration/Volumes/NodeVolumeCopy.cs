@@ -1,6 +1,6 @@
-using Gantry.Store;
 using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Volumes;
 

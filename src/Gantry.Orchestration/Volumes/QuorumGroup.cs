@@ -1,9 +1,9 @@
 using System.Text.RegularExpressions;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Volumes;
 

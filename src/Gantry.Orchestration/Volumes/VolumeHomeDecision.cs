@@ -1,7 +1,7 @@
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Volumes;
 

@@ -1,9 +1,9 @@
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Volumes;
 

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using Etcdserverpb;
 using Gantry.Host.Processes;
-using Gantry.Store.Tables;
 using Gantry.Model.Events;
+using Gantry.Store.Tables;
 using Gantry.Wire;
 using Google.Protobuf;
 using Mvccpb;

@@ -98,6 +98,7 @@ internal sealed class EtcdConnection(EtcdSettings settings, TimeProvider time) :
 
     public void Dispose() => Discard(_channel);
 
+    // One exception exists: of concurrent writes that cross etcd's quota together, some are stored although they were refused.
     private static bool IsRefusal(StatusCode status) =>
         status
             is StatusCode.InvalidArgument

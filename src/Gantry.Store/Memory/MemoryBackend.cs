@@ -1,5 +1,5 @@
-using Gantry.Store.Tables;
 using Gantry.Model.Events;
+using Gantry.Store.Tables;
 
 namespace Gantry.Store.Memory;
 

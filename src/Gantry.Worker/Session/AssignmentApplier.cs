@@ -12,8 +12,8 @@ namespace Gantry.Worker.Session;
 
 /// <summary>Hands each part of the manager's assignments to the part of the worker that carries it out.</summary>
 internal sealed class AssignmentApplier(
-    NodeNetworkProvisioner networks,
-    NodeVolumeProvisioner volumes,
+    NodeNetworkProvisioner networkProvisioner,
+    NodeVolumeProvisioner volumeProvisioner,
     NodeTaskReconciler tasks,
     ServiceDiscoveryReconciler discovery,
     MeshReconciler mesh,
@@ -36,9 +36,9 @@ internal sealed class AssignmentApplier(
     {
         // Apply networks and other requirements before the tasks that need them.
         if (assignments.Networks is { } networks)
-            networks.Assign(networks);
+            networkProvisioner.Assign(networks);
         if (assignments.Volumes is { } volumes)
-            volumes.Assign(volumes);
+            volumeProvisioner.Assign(volumes);
         images.SetRetainedImages(assignments.ImagesToKeep, assignments.SpareImages);
         volumeRemover.Assign(assignments.VolumesToRemove);
         if (assignments.Ingress is { } routed)

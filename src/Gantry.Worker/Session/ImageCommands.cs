@@ -5,7 +5,6 @@ using Gantry.Model.Stacks;
 using Gantry.Wire;
 using Gantry.Worker.Commands;
 using Gantry.Worker.Docker;
-using Gantry.Worker.Tasks;
 using static Gantry.Wire.NodeCommand;
 
 namespace Gantry.Worker.Session;

@@ -4,8 +4,8 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gantry.Cli.Commands;
 using Gantry.Cli.Output;
-using Gantry.Store.Etcd;
 using Gantry.Model.Certificates;
+using Gantry.Store.Etcd;
 
 namespace Gantry.Commands;
 

@@ -1,14 +1,14 @@
 using Gantry.Cli.Commands;
 using Gantry.Cli.Output;
 using Gantry.Host.Files;
-using Gantry.Store;
-using Gantry.Store.Etcd;
-using Gantry.Store.Sqlite;
 using Gantry.Model.Ids;
 using Gantry.Nodes;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
 using Gantry.Nodes.Workers;
+using Gantry.Store;
+using Gantry.Store.Etcd;
+using Gantry.Store.Sqlite;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Ingress;

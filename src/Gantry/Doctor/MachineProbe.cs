@@ -1,6 +1,6 @@
 using System.Net;
-using Gantry.Store.Etcd;
 using Gantry.Nodes.Storage;
+using Gantry.Store.Etcd;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Usage;
 using Gantry.Worker.Session.Https;

@@ -1,6 +1,6 @@
+using Gantry.Model.Registries;
 using Gantry.Store;
 using Gantry.Store.Sqlite;
-using Gantry.Model.Registries;
 using Gantry.Testing;
 using Gantry.Testing.Docker;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,9 +1,9 @@
 using Gantry.Cli.Output;
-using Gantry.Store;
-using Gantry.Store.Sqlite;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.SimulatedTests.Simulation;
+using Gantry.Store;
+using Gantry.Store.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.SimulatedTests.Data;

@@ -1,11 +1,11 @@
 using System.Text;
 using Gantry.Backup.Archive;
-using Gantry.Store;
-using Gantry.Store.Sqlite;
 using Gantry.Model.Migrations;
 using Gantry.Nodes;
 using Gantry.Nodes.Storage;
 using Gantry.SimulatedTests.Simulation;
+using Gantry.Store;
+using Gantry.Store.Sqlite;
 using Gantry.Testing;
 
 namespace Gantry.SimulatedTests.Frozen;

@@ -1,10 +1,10 @@
-using Gantry.Store;
-using Gantry.Store.Sqlite;
-using Gantry.Store.Tables;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
 using Gantry.Orchestration.Queries;
 using Gantry.SimulatedTests.Simulation;
+using Gantry.Store;
+using Gantry.Store.Sqlite;
+using Gantry.Store.Tables;
 using Gantry.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

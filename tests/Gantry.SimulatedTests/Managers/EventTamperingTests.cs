@@ -1,6 +1,6 @@
 using Gantry.Cli.Output;
-using Gantry.Store.Sqlite;
 using Gantry.SimulatedTests.Simulation;
+using Gantry.Store.Sqlite;
 
 namespace Gantry.SimulatedTests.Managers;
 

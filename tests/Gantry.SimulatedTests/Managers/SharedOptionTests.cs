@@ -1,7 +1,7 @@
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
-using Gantry.Manager.Features.Apps.Ingress;
 using Gantry.Manager.Features.Access.SingleSignOn;
+using Gantry.Manager.Features.Apps.Ingress;
 using Gantry.Model.Api;
 using Gantry.Nodes.Settings;
 using Gantry.SimulatedTests.Simulation;

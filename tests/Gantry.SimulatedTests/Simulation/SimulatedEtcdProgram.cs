@@ -1,7 +1,7 @@
-using Gantry.Store.Etcd;
 using Gantry.Nodes.Replication;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
+using Gantry.Store.Etcd;
 using Grpc.Core;
 
 namespace Gantry.SimulatedTests.Simulation;

@@ -1,6 +1,6 @@
 using Gantry.Cli.Output;
-using Gantry.Orchestration.Endpoints;
 using Gantry.Model.Ingress;
+using Gantry.Orchestration.Endpoints;
 using Gantry.SimulatedTests.Simulation;
 
 namespace Gantry.SimulatedTests.Stacks;

@@ -18,8 +18,8 @@ public sealed class SingleHostTests
 
             """;
         await cluster.DeployAsync("shop", Compose);
-        var notes = (await cluster.GetAsync<StackChangeResponse>("plan shop --strict")).WarningGroups
-            ?? [].ToDictionary(group => group.Kind, group => group.Messages[0]);
+        var plan = await cluster.GetAsync<StackChangeResponse>("plan shop --strict");
+        var notes = plan.WarningGroups!.ToDictionary(group => group.Kind, group => group.Messages[0]);
         Assert.Contains("x-gantry: {node: NODE}", notes["docker_socket"], StringComparison.Ordinal);
         Assert.Contains("port 25, shop_mail", notes["client_address"], StringComparison.Ordinal);
 

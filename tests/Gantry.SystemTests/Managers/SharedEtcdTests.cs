@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Gantry.Cli.Output;
-using Gantry.Store.Etcd;
 using Gantry.Model.Api;
+using Gantry.Store.Etcd;
 using Gantry.SystemTests.Labs;
 using Gantry.SystemTests.Testing;
 using Gantry.Testing;

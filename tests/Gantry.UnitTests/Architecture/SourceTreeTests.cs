@@ -6,8 +6,7 @@ namespace Gantry.UnitTests.Architecture;
 /// <summary>The rules of the style guide that no analyzer knows. A failing test names the file and the rule.</summary>
 public sealed partial class SourceTreeTests
 {
-    // Folder of Gantry.Manager or of its Orchestration -> the folders it may use. Read it as the arrows of
-    // ARCHITECTURE.md.
+    // Folder of Gantry.Manager or Gantry.Orchestration -> the folders of the two that it may use, beside Queries and Usage.
     private static readonly Dictionary<string, string[]> MayUse = new()
     {
         ["Hosting"] =
@@ -22,7 +21,6 @@ public sealed partial class SourceTreeTests
             "BlobStorage",
             "NodeCalls",
             "Crypto",
-            "State",
         ],
         ["Features"] =
         [
@@ -37,23 +35,23 @@ public sealed partial class SourceTreeTests
             "BlobStorage",
             "NodeCalls",
             "Crypto",
-            "State",
         ],
-        ["Transport"] = ["Changes", "Planning", "Crypto", "State"],
-        ["Changes"] = ["NodeCalls", "Planning", "Allocate", "Dangers", "Volumes", "Crypto", "State"],
-        ["Planning"] = ["Reconcile", "Schedule", "Allocate", "Volumes", "Leadership", "State"],
-        ["Reconcile"] = ["Volumes", "State"],
-        ["Schedule"] = ["Volumes", "State"],
-        ["Allocate"] = ["State"],
-        ["Endpoints"] = ["Volumes", "State"],
-        ["Dangers"] = ["Schedule", "Volumes", "State"],
-        ["Volumes"] = ["State"],
-        ["Dispatch"] = ["NodeCalls", "Endpoints", "Volumes", "Leadership", "BlobStorage", "Crypto", "State"],
-        ["BlobStorage"] = ["State"],
-        ["Leadership"] = ["State"],
-        ["NodeCalls"] = ["State"],
-        ["Crypto"] = ["State"],
-        ["State"] = [],
+        ["Transport"] = ["Changes", "Planning", "Crypto"],
+        ["Changes"] = ["NodeCalls", "Planning", "Allocate", "Dangers", "Volumes", "Crypto"],
+        ["Dispatch"] = ["NodeCalls", "Endpoints", "Volumes", "Leadership", "BlobStorage", "Crypto"],
+        ["Leadership"] = ["Planning", "Reconcile"],
+        ["BlobStorage"] = [],
+        ["NodeCalls"] = [],
+        ["Crypto"] = [],
+        ["Planning"] = ["Reconcile", "Schedule", "Allocate", "Volumes"],
+        ["Reconcile"] = ["Volumes"],
+        ["Schedule"] = ["Volumes"],
+        ["Endpoints"] = ["Volumes"],
+        ["Dangers"] = ["Schedule", "Volumes"],
+        ["Allocate"] = [],
+        ["Volumes"] = [],
+        ["Queries"] = [],
+        ["Usage"] = [],
     };
 
     [Fact]
@@ -124,7 +122,7 @@ public sealed partial class SourceTreeTests
     {
         var source = Path.Combine(Root(), "src");
         var rows = CodeMapRow()
-            .Matches(File.ReadAllText(Path.Combine(Root(), "ARCHITECTURE.md")))
+            .Matches(File.ReadAllText(Path.Combine(Root(), "docs", "code-map.md")))
             .ToDictionary(m => Path.Combine(source, m.Groups[1].Value), m => m.Groups[2].Value);
 
         AssertNone(rows.Select(row => Path.Combine(row.Key, row.Value)).Where(file => !File.Exists(file)));
@@ -138,6 +136,18 @@ public sealed partial class SourceTreeTests
     }
 
     [Fact]
+    public void Each_script_in_findings_is_cited_by_a_workaround()
+    {
+        var code = string.Concat(SourceFiles().Select(File.ReadAllText));
+
+        AssertNone(
+            Directory
+                .EnumerateFiles(Path.Combine(Root(), "findings"))
+                .Where(script => !code.Contains(Path.GetFileName(script), StringComparison.Ordinal))
+        );
+    }
+
+    [Fact]
     public void No_type_is_called_helper_or_util() =>
         AssertNone(SourceFiles().Where(f => VagueName().IsMatch(Path.GetFileNameWithoutExtension(f))));
 
@@ -147,15 +157,18 @@ public sealed partial class SourceTreeTests
             from file in GetManagerFiles()
             from Match use in ManagerUsing().Matches(File.ReadAllText(file.Path))
             let target = use.Groups[1].Value
-            where target != file.Folder && !MayUse.GetValueOrDefault(file.Folder, []).Contains(target)
+            where
+                target is not ("Queries" or "Usage")
+                && target != file.Folder
+                && !MayUse.GetValueOrDefault(file.Folder, []).Contains(target)
             select $"{file.Path} uses {target}"
         );
 
     private static IEnumerable<(string Path, string Folder)> GetManagerFiles() =>
         from file in SourceFiles()
         let folders = Path.GetRelativePath(Path.Combine(Root(), "src"), file).Split(Path.DirectorySeparatorChar)
-        where folders[0] == "Gantry.Manager"
-        select (file, folders[1] == "Orchestration" ? folders[2] : folders[1]);
+        where folders[0] is "Gantry.Manager" or "Gantry.Orchestration"
+        select (file, folders[1]);
 
     private static HashSet<string> Reachable(ILookup<string, string> uses, string from)
     {
@@ -207,6 +220,6 @@ public sealed partial class SourceTreeTests
     [GeneratedRegex("(Helpers?|Utils?|Utilities|Common|Misc|Impl)$")]
     private static partial Regex VagueName();
 
-    [GeneratedRegex(@"^using Gantry\.Manager\.(?:Orchestration\.)?(\w+)", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^using Gantry\.(?:Manager|Orchestration)\.(\w+)", RegexOptions.Multiline)]
     private static partial Regex ManagerUsing();
 }

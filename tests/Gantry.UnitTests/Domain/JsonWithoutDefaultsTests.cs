@@ -1,10 +1,10 @@
 using System.Reflection;
 using System.Text.Json;
-using Gantry.Store.Tables;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Store.Tables;
 using Gantry.Wire;
 
 namespace Gantry.UnitTests.Domain;

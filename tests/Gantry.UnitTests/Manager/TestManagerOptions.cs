@@ -4,9 +4,9 @@ using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Delivery.Sources;
 using Gantry.Manager.Hosting;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Store;
 
 namespace Gantry.UnitTests.Manager;
 

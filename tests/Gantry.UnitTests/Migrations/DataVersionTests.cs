@@ -1,11 +1,11 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Gantry.Store;
-using Gantry.Store.Etcd;
-using Gantry.Store.Sqlite;
 using Gantry.Model.Migrations;
 using Gantry.Nodes;
 using Gantry.Nodes.Storage;
+using Gantry.Store;
+using Gantry.Store.Etcd;
+using Gantry.Store.Sqlite;
 using Gantry.Testing;
 using Gantry.UnitTests.Store;
 using Gantry.Wire;

@@ -1,11 +1,11 @@
 using System.Text;
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Store;
-using Gantry.Store.Tables;
 using Gantry.Model.Conditions;
 using Gantry.Model.Migrations;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Sources;
+using Gantry.Orchestration.Planning.Conditions;
+using Gantry.Store;
+using Gantry.Store.Tables;
 using Gantry.Worker.Volumes;
 
 namespace Gantry.UnitTests.Migrations;

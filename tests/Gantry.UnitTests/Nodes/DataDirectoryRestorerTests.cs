@@ -4,11 +4,11 @@ using Gantry.Backup.Archive;
 using Gantry.Backup.Recovery;
 using Gantry.Cli.Client;
 using Gantry.Manager.Features.Data.Backups;
-using Gantry.Store;
-using Gantry.Store.Sqlite;
 using Gantry.Model.Migrations;
 using Gantry.Nodes;
 using Gantry.Nodes.Storage;
+using Gantry.Store;
+using Gantry.Store.Sqlite;
 using Gantry.UnitTests.Manager.Transport;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,7 +1,7 @@
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Nodes;
 using Gantry.Nodes.Storage;
+using Gantry.Store;
 using Gantry.UnitTests.Store;
 using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 

@@ -1,7 +1,7 @@
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 
 namespace Gantry.UnitTests.Scenarios;
 

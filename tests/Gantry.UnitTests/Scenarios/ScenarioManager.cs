@@ -1,7 +1,7 @@
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
-using Gantry.Store;
 using Gantry.Model.Ids;
+using Gantry.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.UnitTests.Scenarios;

@@ -1,8 +1,8 @@
+using Gantry.Model.Ids;
+using Gantry.Model.Settings;
 using Gantry.Orchestration.Planning;
 using Gantry.Orchestration.Reconcile;
 using Gantry.Store;
-using Gantry.Model.Ids;
-using Gantry.Model.Settings;
 
 namespace Gantry.UnitTests.Scenarios;
 

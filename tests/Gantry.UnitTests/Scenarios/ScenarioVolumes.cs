@@ -1,14 +1,14 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Data.Volumes;
-using Gantry.Orchestration.Planning;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Planning;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Wire;
 using Gantry.Worker.Volumes;
 

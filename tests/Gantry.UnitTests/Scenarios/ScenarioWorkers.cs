@@ -1,8 +1,8 @@
 using Gantry.Manager.Dispatch;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.UnitTests.Scenarios;

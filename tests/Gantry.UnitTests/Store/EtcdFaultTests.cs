@@ -1,7 +1,7 @@
+using Gantry.Model.Events;
 using Gantry.Store;
 using Gantry.Store.Etcd;
 using Gantry.Store.Memory;
-using Gantry.Model.Events;
 using Gantry.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,13 +1,13 @@
 using System.Net;
 using Etcdserverpb;
 using Gantry.Manager.Crypto;
+using Gantry.Model.Conditions;
+using Gantry.Nodes.Settings;
+using Gantry.Nodes.Storage;
 using Gantry.Orchestration.Planning.Conditions;
 using Gantry.Store;
 using Gantry.Store.Etcd;
 using Gantry.Store.Sqlite;
-using Gantry.Model.Conditions;
-using Gantry.Nodes.Settings;
-using Gantry.Nodes.Storage;
 using Gantry.Testing;
 using Gantry.UnitTests.Manager.Transport;
 using Gantry.Worker.Docker;

@@ -1,6 +1,6 @@
+using Gantry.Model.Ids;
 using Gantry.Store;
 using Gantry.Store.Memory;
-using Gantry.Model.Ids;
 using Gantry.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,5 +1,4 @@
 using Gantry.Orchestration.Queries;
-using Gantry.Store;
 
 namespace Gantry.UnitTests.Store;
 

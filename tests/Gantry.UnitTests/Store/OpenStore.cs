@@ -1,5 +1,5 @@
-using Gantry.Store;
 using Gantry.Model.Ids;
+using Gantry.Store;
 using Gantry.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,6 +1,6 @@
+using Gantry.Model.Events;
 using Gantry.Store;
 using Gantry.Store.Memory;
-using Gantry.Model.Events;
 
 namespace Gantry.UnitTests.Store;
 

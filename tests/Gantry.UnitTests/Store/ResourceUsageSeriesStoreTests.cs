@@ -1,8 +1,8 @@
-using Gantry.Store;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Usage;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.UnitTests.Store;

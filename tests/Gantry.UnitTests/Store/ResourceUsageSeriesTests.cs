@@ -1,5 +1,4 @@
 using Gantry.Orchestration.Usage;
-using Gantry.Store;
 
 namespace Gantry.UnitTests.Store;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Gantry.Compose;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -11,6 +10,7 @@ using Gantry.Model.Settings;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 using Gantry.Testing.Compose;
 
 namespace Gantry.UnitTests.Store;

@@ -1,4 +1,3 @@
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
@@ -7,6 +6,7 @@ using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 
 namespace Gantry.UnitTests.Store;
 

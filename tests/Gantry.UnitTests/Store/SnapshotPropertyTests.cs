@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using Gantry.Store;
-using Gantry.Store.Memory;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
@@ -10,6 +8,8 @@ using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,6 +1,6 @@
+using Gantry.Model.Ids;
 using Gantry.Store;
 using Gantry.Store.Sqlite;
-using Gantry.Model.Ids;
 using Gantry.Testing;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,6 +1,6 @@
-using Gantry.Store;
 using Gantry.Model.Registries;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 
 namespace Gantry.UnitTests.Store;
 

@@ -1,8 +1,5 @@
 using System.Runtime.CompilerServices;
 using System.Text;
-using Gantry.Store;
-using Gantry.Store.Sqlite;
-using Gantry.Store.Tables;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
@@ -10,6 +7,9 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Registries;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Store;
+using Gantry.Store.Sqlite;
+using Gantry.Store.Tables;
 using Gantry.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,5 +1,5 @@
-using Gantry.Store;
 using Gantry.Model.Events;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.UnitTests.Store;

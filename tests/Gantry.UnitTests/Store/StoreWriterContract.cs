@@ -1,6 +1,5 @@
-using Gantry.Store;
 using Gantry.Model.Tasks;
-using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.UnitTests.Store;
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Gantry.Compose.Values;
 using Gantry.Model.Api;
 
 namespace Gantry.Compose.Mapping.Traefik;

@@ -1,5 +1,5 @@
-using Gantry.Model.Json;
 using Gantry.Model.Certificates;
+using Gantry.Model.Json;
 
 namespace Gantry.Model.Api;
 
@@ -8,4 +8,7 @@ public sealed record DnsProviderItem(string Domain, DnsProviderSettings Settings
 
 /// <summary>Body of <c>PUT /v1/dns-providers/{domain}</c>.</summary>
 /// <param name="Variables">The environment variables that lego documents for the provider. No route returns them.</param>
-public sealed record PutDnsProviderRequest(DnsProviderSettings Settings, [property: Masked(MaskRule.Always)] IReadOnlyDictionary<string, string> Variables);
+public sealed record PutDnsProviderRequest(
+    DnsProviderSettings Settings,
+    [property: Masked(MaskRule.Always)] IReadOnlyDictionary<string, string> Variables
+);

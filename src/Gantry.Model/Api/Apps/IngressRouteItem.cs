@@ -1,7 +1,7 @@
-using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 using Gantry.Model.Ingress;
+using Gantry.Model.Json;
 
 namespace Gantry.Model.Api;
 

@@ -1,7 +1,7 @@
-using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
+using Gantry.Model.Json;
 
 namespace Gantry.Model.Api;
 

@@ -1,5 +1,5 @@
-using Gantry.Model.Json;
 using System.Collections.ObjectModel;
+using Gantry.Model.Json;
 
 namespace Gantry.Model.Api;
 

@@ -1,7 +1,7 @@
-using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
+using Gantry.Model.Json;
 
 namespace Gantry.Model.Api;
 
@@ -22,7 +22,7 @@ public sealed record SecretItem(
     /// The content of a config, as base64. Null for a secret, and in lists. Text rather than bytes: the serializer
     /// writes missing bytes now as null and now as an empty text.
     /// </summary>
-    [Masked(MaskRule.Message)]
+    [Masked(MaskRule.File)]
     public string? Value { get; init; }
 
     /// <summary>Whether it belongs to a stack whose files do not have its value.</summary>
@@ -67,9 +67,9 @@ public sealed record SecretPruneRequest(bool All = false);
 /// <param name="Value">As base64.</param>
 /// <param name="Labels">Replace the labels. Null keeps them.</param>
 public sealed record PutSecretRequest(
-    [property: Masked(MaskRule.File)] byte[] Value,
+    byte[] Value,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-        [property: Masked(MaskRule.UnlessLiteral)] IReadOnlyDictionary<string, string>? Labels = null
+        IReadOnlyDictionary<string, string>? Labels = null
 )
 {
     /// <summary>The stack that a new one belongs to, which need not exist yet. Its name must begin with <c>STACK_</c>.</summary>

@@ -1,5 +1,5 @@
-using Gantry.Model.Json;
 using Gantry.Model.Ids;
+using Gantry.Model.Json;
 using Gantry.Model.Services;
 
 namespace Gantry.Model.Api;

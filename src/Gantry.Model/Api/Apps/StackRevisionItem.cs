@@ -1,5 +1,5 @@
-using Gantry.Model.Json;
 using Gantry.Model.Deployments;
+using Gantry.Model.Json;
 
 namespace Gantry.Model.Api;
 

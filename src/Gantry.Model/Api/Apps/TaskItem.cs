@@ -1,6 +1,6 @@
-using Gantry.Model.Json;
 using System.Collections.ObjectModel;
 using Gantry.Model.Ids;
+using Gantry.Model.Json;
 using Gantry.Model.Tasks;
 
 namespace Gantry.Model.Api;

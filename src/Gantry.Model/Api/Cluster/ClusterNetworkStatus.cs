@@ -14,4 +14,8 @@ public sealed record ClusterNetworkStatus(
 
 /// <summary>An inconsistency in a node's network state.</summary>
 /// <param name="Service">Full name; null if it concerns the whole node.</param>
-public sealed record NetworkInconsistency(string Node, string? Service, [property: Masked(MaskRule.Message)] string Text);
+public sealed record NetworkInconsistency(
+    string Node,
+    string? Service,
+    [property: Masked(MaskRule.Message)] string Text
+);

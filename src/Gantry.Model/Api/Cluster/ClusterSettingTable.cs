@@ -25,7 +25,7 @@ public static class ClusterSettingTable
         {
             Request = (request, value) => request with { Name = value },
             Apply = (settings, request) => settings with { Name = request.Name ?? settings.Name },
-            
+
             Describe = cluster => cluster.Name is { } name ? $"name {name}" : null,
             UnsetText = "no name",
         },

@@ -6,4 +6,10 @@ namespace Gantry.Model.Api;
 /// <param name="Key">Identifies the problem for as long as it lasts.</param>
 /// <param name="Subject">The subject of a silence for only this object.</param>
 /// <param name="SilencedUntil">Null unless a silence covers it.</param>
-public sealed record AlertItem(string Key, string Title, [property: Masked(QuotesContainer = true)] string Reason, string Subject, DateTimeOffset? SilencedUntil);
+public sealed record AlertItem(
+    string Key,
+    string Title,
+    [property: Masked(QuotesContainer = true)] string Reason,
+    string Subject,
+    DateTimeOffset? SilencedUntil
+);

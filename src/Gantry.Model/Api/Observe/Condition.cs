@@ -11,7 +11,14 @@ namespace Gantry.Model.Api;
 /// <param name="Reason">One of <see cref="ConditionReason"/>.</param>
 /// <param name="Message">The cause, for display. It can quote the output of a health check.</param>
 /// <param name="Fix">What to do next, usually with a command.</param>
-public sealed record Condition(string Kind, string Subject, string Type, [property: Masked(QuotesContainer = true)] string Reason, [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message, string Fix)
+public sealed record Condition(
+    string Kind,
+    string Subject,
+    string Type,
+    [property: Masked(QuotesContainer = true)] string Reason,
+    [property: Masked(MaskRule.Message, QuotesContainer = true)] string Message,
+    string Fix
+)
 {
     public const string OfCluster = "cluster";
     public const string OfManager = "manager";

@@ -1,5 +1,3 @@
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Conditions;
@@ -8,6 +6,8 @@ using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning.Conditions;
 

@@ -1,7 +1,7 @@
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Certificates;
 using Gantry.Model.Conditions;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning.Conditions;
 

@@ -1,9 +1,9 @@
-using Gantry.Store;
-using Gantry.Store.Etcd;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Ids;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
+using Gantry.Store.Etcd;
 
 namespace Gantry.Orchestration.Planning.Conditions;
 

@@ -1,10 +1,10 @@
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Ingress;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning.Conditions;
 

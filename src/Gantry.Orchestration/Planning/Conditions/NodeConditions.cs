@@ -1,12 +1,12 @@
-using Gantry.Orchestration.Allocate;
-using Gantry.Orchestration.Reconcile;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Allocate;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Reconcile;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning.Conditions;
 

@@ -1,10 +1,10 @@
+using Gantry.Model.Api;
+using Gantry.Model.Conditions;
+using Gantry.Model.Services;
 using Gantry.Orchestration.Planning.Rebalancing;
 using Gantry.Orchestration.Schedule;
 using Gantry.Orchestration.Volumes;
 using Gantry.Store;
-using Gantry.Model.Api;
-using Gantry.Model.Conditions;
-using Gantry.Model.Services;
 
 namespace Gantry.Orchestration.Planning.Conditions;
 

@@ -1,8 +1,8 @@
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Nodes;
 using Gantry.Model.Provisioning;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning.Conditions;
 

@@ -1,15 +1,15 @@
-using Gantry.Orchestration.Reconcile;
-using Gantry.Orchestration.Reconcile.Restarts;
-using Gantry.Orchestration.Reconcile.Rollouts;
-using Gantry.Orchestration.Schedule;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Reconcile;
+using Gantry.Orchestration.Reconcile.Restarts;
+using Gantry.Orchestration.Reconcile.Rollouts;
+using Gantry.Orchestration.Schedule;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning.Conditions;
 

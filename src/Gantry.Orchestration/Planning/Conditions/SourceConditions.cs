@@ -1,10 +1,10 @@
-using Gantry.Orchestration.Reconcile.Stacks;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
+using Gantry.Orchestration.Reconcile.Stacks;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning.Conditions;
 

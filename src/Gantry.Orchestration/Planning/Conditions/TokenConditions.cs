@@ -1,7 +1,7 @@
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Users;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning.Conditions;
 

@@ -1,9 +1,9 @@
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Secrets;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning.Conditions;
 

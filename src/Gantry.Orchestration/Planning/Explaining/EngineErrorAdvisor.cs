@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using Gantry.Store;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning.Explaining;
 

@@ -1,9 +1,9 @@
 using System.Globalization;
-using Gantry.Orchestration.Schedule;
-using Gantry.Orchestration.Schedule.Scoring;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Schedule;
+using Gantry.Orchestration.Schedule.Scoring;
 
 namespace Gantry.Orchestration.Planning.Explaining;
 

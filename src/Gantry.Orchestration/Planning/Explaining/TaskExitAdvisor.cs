@@ -1,5 +1,5 @@
-using Gantry.Store;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning.Explaining;
 

@@ -1,12 +1,12 @@
+using Gantry.Model.Api;
+using Gantry.Model.Nodes;
+using Gantry.Model.Tasks;
+using Gantry.Orchestration.Queries;
 using Gantry.Orchestration.Reconcile;
 using Gantry.Orchestration.Reconcile.Restarts;
 using Gantry.Orchestration.Schedule;
 using Gantry.Orchestration.Volumes;
 using Gantry.Store;
-using Gantry.Model.Api;
-using Gantry.Model.Nodes;
-using Gantry.Model.Tasks;
-using Gantry.Orchestration.Queries;
 
 namespace Gantry.Orchestration.Planning.Explaining;
 

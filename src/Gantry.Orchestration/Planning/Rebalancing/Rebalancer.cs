@@ -1,9 +1,9 @@
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Planning.Rebalancing;
 

@@ -1,4 +1,3 @@
-using Gantry.Store;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;
 using Gantry.Orchestration.Queries;

@@ -1,4 +1,3 @@
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;

@@ -1,8 +1,8 @@
-using Gantry.Orchestration.Reconcile.Restarts;
 using Gantry.Model.Jobs;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Reconcile.Restarts;
 
 namespace Gantry.Orchestration.Reconcile.Jobs;
 

@@ -1,10 +1,10 @@
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Reconcile.Releases;
 

@@ -1,9 +1,9 @@
-using Gantry.Orchestration.Reconcile.Jobs;
-using Gantry.Store;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Reconcile.Jobs;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Reconcile.Releases;
 

@@ -1,7 +1,7 @@
-using Gantry.Store;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Orchestration.Reconcile.Releases;

@@ -1,10 +1,10 @@
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Reconcile.Restarts;
 

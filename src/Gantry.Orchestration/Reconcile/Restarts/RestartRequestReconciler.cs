@@ -1,9 +1,9 @@
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Reconcile.Restarts;
 

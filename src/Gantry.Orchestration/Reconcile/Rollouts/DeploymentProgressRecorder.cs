@@ -1,7 +1,3 @@
-using Gantry.Orchestration.Reconcile.Jobs;
-using Gantry.Orchestration.Reconcile.Restarts;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -10,6 +6,10 @@ using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Reconcile.Jobs;
+using Gantry.Orchestration.Reconcile.Restarts;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Reconcile.Rollouts;
 

@@ -1,8 +1,8 @@
-using Gantry.Orchestration.Reconcile.Releases;
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Reconcile.Releases;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Reconcile.Rollouts;
 

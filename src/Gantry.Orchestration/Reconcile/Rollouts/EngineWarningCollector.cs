@@ -1,6 +1,6 @@
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Services;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Reconcile.Rollouts;
 

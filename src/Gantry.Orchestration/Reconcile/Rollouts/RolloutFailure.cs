@@ -1,11 +1,10 @@
-using Gantry.Orchestration.Reconcile.Releases;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Reconcile.Releases;
 using Gantry.Orchestration.Usage;
+using Gantry.Orchestration.Volumes;
 
 namespace Gantry.Orchestration.Reconcile.Rollouts;
 

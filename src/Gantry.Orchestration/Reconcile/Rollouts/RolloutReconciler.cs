@@ -1,11 +1,11 @@
-using Gantry.Orchestration.Reconcile.Restarts;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Reconcile.Restarts;
 using Gantry.Orchestration.Usage;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Reconcile.Rollouts;
 

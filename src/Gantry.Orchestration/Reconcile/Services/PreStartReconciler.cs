@@ -1,6 +1,6 @@
-using Gantry.Store;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Reconcile.Services;
 

@@ -1,14 +1,14 @@
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+using Gantry.Orchestration.Queries;
 using Gantry.Orchestration.Reconcile.Jobs;
 using Gantry.Orchestration.Reconcile.Moves;
 using Gantry.Orchestration.Reconcile.Restarts;
 using Gantry.Orchestration.Reconcile.Rollouts;
 using Gantry.Orchestration.Volumes;
 using Gantry.Store;
-using Gantry.Model.Events;
-using Gantry.Model.Ids;
-using Gantry.Model.Services;
-using Gantry.Model.Tasks;
-using Gantry.Orchestration.Queries;
 
 namespace Gantry.Orchestration.Reconcile.Services;
 

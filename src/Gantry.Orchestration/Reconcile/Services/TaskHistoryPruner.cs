@@ -1,6 +1,6 @@
-using Gantry.Orchestration.Reconcile.Restarts;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Reconcile.Restarts;
 
 namespace Gantry.Orchestration.Reconcile.Services;
 

@@ -1,11 +1,11 @@
-using Gantry.Orchestration.Reconcile.Restarts;
-using Gantry.Orchestration.Reconcile.Rollouts;
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Reconcile.Restarts;
+using Gantry.Orchestration.Reconcile.Rollouts;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Orchestration.Reconcile.Stacks;

@@ -1,10 +1,10 @@
-using Gantry.Orchestration.Reconcile.Restarts;
-using Gantry.Orchestration.Reconcile.Rollouts;
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Reconcile.Restarts;
+using Gantry.Orchestration.Reconcile.Rollouts;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Reconcile.Stacks;
 

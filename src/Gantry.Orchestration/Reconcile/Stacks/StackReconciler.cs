@@ -1,6 +1,3 @@
-using Gantry.Orchestration.Reconcile.Releases;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
@@ -11,6 +8,9 @@ using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Reconcile.Releases;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Reconcile.Stacks;
 

@@ -1,10 +1,10 @@
-using Gantry.Orchestration.Reconcile.Releases;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Reconcile.Releases;
+using Gantry.Store;
 
 namespace Gantry.Orchestration.Reconcile.Stacks;
 

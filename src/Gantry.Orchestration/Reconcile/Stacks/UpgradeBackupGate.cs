@@ -1,10 +1,10 @@
+using Gantry.Model.Deployments;
+using Gantry.Model.Stacks;
+using Gantry.Orchestration.Queries;
 using Gantry.Orchestration.Reconcile.Releases;
 using Gantry.Orchestration.Reconcile.Rollouts;
 using Gantry.Orchestration.Volumes;
 using Gantry.Store;
-using Gantry.Model.Deployments;
-using Gantry.Model.Stacks;
-using Gantry.Orchestration.Queries;
 
 namespace Gantry.Orchestration.Reconcile.Stacks;
 

@@ -85,6 +85,7 @@ internal sealed record MeshFirewallRules(
             ]
         );
         table.AddChain("mesh_outbound", [.. FormatRules(fromOwn, $"{mark} accept"), "drop"]);
+        // A translation to the address that a connection has anyway makes the kernel skip Docker's masquerading. `accept` would not.
         table.AddChain("mesh_sources", [.. BuildSourceRules(), .. FormatRules(fromOwn, "snat to ip saddr")]);
         table.AddChain(
             "inbound",

@@ -1,16 +1,16 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Apps.Stacks;
 using Gantry.Manager.Features.Delivery.Images;
 using Gantry.Manager.Features.Delivery.RegistryLogins;
-using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Store;
-using Gantry.Store.Memory;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.UnitTests.Orchestration.Planning;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,8 +1,8 @@
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Dangers;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Dangers;
 using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Manager.Changes;

@@ -3,7 +3,6 @@ using System.Net.Http.Json;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Dispatch;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Nodes;
@@ -14,8 +13,8 @@ using Gantry.Model.Users;
 using Gantry.Model.Volumes;
 using Gantry.Orchestration.Queries;
 using Gantry.UnitTests.Manager.Features.Access.Users;
-using Gantry.UnitTests.Store;
 using Gantry.UnitTests.Manager.Transport;
+using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Manager.Changes;
 

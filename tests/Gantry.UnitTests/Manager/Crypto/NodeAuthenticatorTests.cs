@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gantry.Manager.Crypto;
-using Gantry.Store;
-using Gantry.Store.Memory;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.Testing;
 using Gantry.UnitTests.Store;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,13 +1,13 @@
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
-using Gantry.Store;
-using Gantry.Store.Memory;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
 using Gantry.Nodes.Workers;
 using Gantry.Orchestration.Usage;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.Testing;
 using Gantry.Wire;
 using Microsoft.Extensions.Logging.Abstractions;

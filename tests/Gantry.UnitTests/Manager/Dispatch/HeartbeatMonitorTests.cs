@@ -1,8 +1,8 @@
 using Gantry.Manager.Dispatch;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Store;
 using Gantry.Testing;
 using Gantry.UnitTests.Store;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,8 +1,8 @@
 using Gantry.Manager.Dispatch;
-using Gantry.Orchestration.Reconcile.Rollouts;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Reconcile.Rollouts;
 using Gantry.Wire;
 using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 

@@ -1,12 +1,12 @@
 using Gantry.Host.Streams;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Dispatch;
-using Gantry.Store;
-using Gantry.Store.Memory;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.Testing;
 using Gantry.UnitTests.Manager.Transport;
 using Gantry.UnitTests.Worker;

@@ -1,11 +1,11 @@
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
-using Gantry.Store;
-using Gantry.Store.Memory;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.Testing;
 using Gantry.Wire;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,8 +1,8 @@
 using Gantry.Manager.Dispatch;
-using Gantry.Store;
-using Gantry.Store.Memory;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using SampleObjects = Gantry.UnitTests.Store.SampleObjects;

@@ -1,7 +1,7 @@
 using Gantry.Client.Routes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
+using Gantry.Store;
 
 namespace Gantry.UnitTests.Manager.Transport;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Gantry.Host.Streams;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.Ids;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.UnitTests.Manager.Transport;

@@ -1,10 +1,10 @@
 using System.IO.Pipelines;
 using Gantry.Client;
 using Gantry.Client.Routes;
-using Gantry.Store;
-using Gantry.Store.Memory;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.Testing;
 using Gantry.UnitTests.Store;
 using Microsoft.AspNetCore.Http;

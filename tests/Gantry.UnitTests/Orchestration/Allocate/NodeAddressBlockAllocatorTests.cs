@@ -1,12 +1,12 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Dispatch;
-using Gantry.Orchestration.Endpoints;
-using Gantry.Store;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Endpoints;
+using Gantry.Store;
 using Gantry.UnitTests.Manager.Changes;
 
 namespace Gantry.UnitTests.Orchestration.Allocate;

@@ -2,15 +2,15 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Apps.Services;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Orchestration.Allocate;
-using Gantry.Orchestration.Planning.Explaining;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Allocate;
+using Gantry.Orchestration.Planning.Explaining;
+using Gantry.Store;
 using Gantry.UnitTests.Manager.Changes;
 using Gantry.UnitTests.Orchestration.Planning;
 

@@ -1,5 +1,5 @@
-using Gantry.Orchestration.Allocate;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Allocate;
 
 namespace Gantry.UnitTests.Orchestration.Allocate;
 

@@ -1,7 +1,7 @@
-using Gantry.Orchestration.Allocate;
-using Gantry.Store;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
+using Gantry.Orchestration.Allocate;
+using Gantry.Store;
 using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 
 namespace Gantry.UnitTests.Orchestration.Allocate;

@@ -1,10 +1,10 @@
-using Gantry.Orchestration.Dangers;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Dangers;
 using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Orchestration.Dangers;

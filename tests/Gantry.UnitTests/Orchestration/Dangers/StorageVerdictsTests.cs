@@ -1,6 +1,6 @@
-using Gantry.Orchestration.Dangers;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Dangers;
 using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Orchestration.Dangers;

@@ -1,12 +1,12 @@
 using Gantry.Manager.Features.Apps.Tasks;
-using Gantry.Orchestration.Endpoints;
-using Gantry.Orchestration.Planning.Explaining;
-using Gantry.Store;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Endpoints;
+using Gantry.Orchestration.Planning.Explaining;
+using Gantry.Store;
 using Gantry.Wire;
 using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 

@@ -1,10 +1,10 @@
-using Gantry.Orchestration.Endpoints;
-using Gantry.Store;
 using Gantry.Model.Ingress;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Endpoints;
+using Gantry.Store;
 using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 
 namespace Gantry.UnitTests.Orchestration.Endpoints;

@@ -1,8 +1,8 @@
-using Gantry.Orchestration.Planning;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Planning;
 
 namespace Gantry.UnitTests.Orchestration.Planning;
 

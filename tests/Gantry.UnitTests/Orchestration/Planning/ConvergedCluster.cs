@@ -1,11 +1,11 @@
-using Gantry.Orchestration.Planning;
-using Gantry.Store;
-using Gantry.Store.Memory;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Planning;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.UnitTests.Orchestration.Planning;

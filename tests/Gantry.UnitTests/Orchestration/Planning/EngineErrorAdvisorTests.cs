@@ -1,5 +1,5 @@
-using Gantry.Orchestration.Planning.Explaining;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Planning.Explaining;
 using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 
 namespace Gantry.UnitTests.Orchestration.Planning;

@@ -1,11 +1,11 @@
 using Gantry.Manager.Features.Apps.Tasks;
-using Gantry.Orchestration.Planning.Explaining;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Planning.Explaining;
 
 namespace Gantry.UnitTests.Orchestration.Planning;
 

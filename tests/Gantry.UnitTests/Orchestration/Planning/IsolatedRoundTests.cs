@@ -1,10 +1,10 @@
 using Gantry.Compose;
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Planning;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Orchestration.Planning;
 using Gantry.Testing.Compose;
 using Gantry.UnitTests.Manager.Changes;
 

@@ -1,12 +1,12 @@
 using Gantry.Manager.Features.Cluster.Administration;
-using Gantry.Orchestration.Planning.Rebalancing;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Planning.Rebalancing;
+using Gantry.Store;
 
 namespace Gantry.UnitTests.Orchestration.Planning;
 

@@ -1,10 +1,10 @@
 using Gantry.Manager.Leadership;
+using Gantry.Model.Ids;
+using Gantry.Model.Stacks;
 using Gantry.Orchestration.Planning;
 using Gantry.Orchestration.Reconcile;
 using Gantry.Store;
 using Gantry.Store.Memory;
-using Gantry.Model.Ids;
-using Gantry.Model.Stacks;
 using Gantry.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

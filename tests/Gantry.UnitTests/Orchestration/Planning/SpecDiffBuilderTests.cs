@@ -1,6 +1,6 @@
-using Gantry.Orchestration.Planning;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Planning;
 
 namespace Gantry.UnitTests.Orchestration.Planning;
 

@@ -1,5 +1,3 @@
-using Gantry.Orchestration.Planning;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
@@ -7,6 +5,8 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Planning;
+using Gantry.Store;
 using Gantry.Testing;
 
 namespace Gantry.UnitTests.Orchestration.Planning;

@@ -1,10 +1,10 @@
+using Gantry.Model.Deployments;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
 using Gantry.Orchestration.Reconcile;
 using Gantry.Orchestration.Reconcile.Rollouts;
 using Gantry.Orchestration.Reconcile.Services;
 using Gantry.Store;
-using Gantry.Model.Deployments;
-using Gantry.Model.Services;
-using Gantry.Model.Tasks;
 using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 
 namespace Gantry.UnitTests.Orchestration.Reconcile;

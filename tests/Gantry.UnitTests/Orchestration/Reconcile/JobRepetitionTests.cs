@@ -1,9 +1,9 @@
-using Gantry.Orchestration.Reconcile;
-using Gantry.Orchestration.Reconcile.Services;
-using Gantry.Store;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Reconcile;
+using Gantry.Orchestration.Reconcile.Services;
+using Gantry.Store;
 using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 
 namespace Gantry.UnitTests.Orchestration.Reconcile;

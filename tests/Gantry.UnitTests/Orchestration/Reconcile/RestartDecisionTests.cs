@@ -1,6 +1,6 @@
-using Gantry.Orchestration.Reconcile.Restarts;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Reconcile.Restarts;
 using Gantry.Testing.Compose;
 using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 

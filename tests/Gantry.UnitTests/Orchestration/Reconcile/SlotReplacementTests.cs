@@ -1,5 +1,5 @@
-using Gantry.Orchestration.Reconcile;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Reconcile;
 using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Orchestration.Reconcile;

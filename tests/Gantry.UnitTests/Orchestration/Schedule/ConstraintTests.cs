@@ -1,6 +1,6 @@
+using Gantry.Model.Services;
 using Gantry.Orchestration.Schedule;
 using Gantry.Orchestration.Schedule.Filters;
-using Gantry.Model.Services;
 
 namespace Gantry.UnitTests.Orchestration.Schedule;
 

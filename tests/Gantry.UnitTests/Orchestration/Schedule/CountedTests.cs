@@ -1,8 +1,8 @@
-using Gantry.Orchestration.Schedule;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Schedule;
 using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 
 namespace Gantry.UnitTests.Orchestration.Schedule;

@@ -1,6 +1,6 @@
-using Gantry.Orchestration.Schedule;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Schedule;
 
 namespace Gantry.UnitTests.Orchestration.Schedule;
 

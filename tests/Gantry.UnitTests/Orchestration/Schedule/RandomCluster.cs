@@ -1,7 +1,7 @@
-using Gantry.Orchestration.Schedule;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Schedule;
 
 namespace Gantry.UnitTests.Orchestration.Schedule;
 

@@ -1,5 +1,5 @@
-using Gantry.Orchestration.Schedule;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Schedule;
 
 namespace Gantry.UnitTests.Orchestration.Schedule;
 

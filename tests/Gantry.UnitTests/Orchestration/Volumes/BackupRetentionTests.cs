@@ -1,9 +1,9 @@
 using Gantry.Manager.Features.Data.Backups;
-using Gantry.Orchestration.Volumes;
 using Gantry.Model.Backups;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Volumes;
 using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Orchestration.Volumes;

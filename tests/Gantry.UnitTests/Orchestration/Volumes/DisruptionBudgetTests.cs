@@ -1,8 +1,8 @@
-using Gantry.Orchestration.Volumes;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Volumes;
 using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Orchestration.Volumes;

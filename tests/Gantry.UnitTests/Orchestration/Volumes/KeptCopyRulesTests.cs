@@ -1,8 +1,8 @@
-using Gantry.Orchestration.Volumes;
 using Gantry.Model.Backups;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Volumes;
 using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Orchestration.Volumes;

@@ -1,6 +1,6 @@
-using Gantry.Orchestration.Volumes;
 using Gantry.Model.Backups;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Volumes;
 using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Orchestration.Volumes;

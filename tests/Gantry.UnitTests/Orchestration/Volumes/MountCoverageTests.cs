@@ -1,6 +1,6 @@
 using Gantry.Manager.Features.Data.Backups;
-using Gantry.Orchestration.Volumes;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Volumes;
 using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Orchestration.Volumes;

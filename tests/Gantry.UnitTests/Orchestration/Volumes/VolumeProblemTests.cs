@@ -1,5 +1,5 @@
-using Gantry.Orchestration.Volumes;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Volumes;
 using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Orchestration.Volumes;

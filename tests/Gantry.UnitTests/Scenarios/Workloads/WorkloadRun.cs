@@ -1,8 +1,8 @@
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 
 namespace Gantry.UnitTests.Scenarios.Workloads;
 

@@ -74,11 +74,11 @@ internal static class SecretHistoryCommands
             }
         );
         return command
-            .With(
+            .With([
                 shared.Common.DryRun,
-                SecretChangeSubmitter.GetWaitOptions(shared),
-                SecretNames.GetOptions(shared, kind)
-            )
+                .. SecretChangeSubmitter.GetWaitOptions(shared),
+                .. SecretNames.GetOptions(shared, kind),
+            ])
             .WithAction(shared, async (context, ct) =>
             {
                 var target = await SecretNames.ResolveAsync(context, kind, [context.Get(name)], isChange: true, ct);

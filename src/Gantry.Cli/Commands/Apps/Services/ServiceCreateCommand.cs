@@ -45,7 +45,7 @@ internal static class ServiceCreateCommand
             "-e"
         );
         var envFiles = created.AddTexts("--env-file", "FILE", "Read environment variables from a file");
-        created.With(deployer.Flags.Options, deployer.NoResolveImage);
+        created.With([.. deployer.Flags.Options, deployer.NoResolveImage]);
         var withAuth = created.AddFlag(
             "--with-registry-auth",
             "Ignored, because registry logins are always sent. Exists for compatibility with docker"

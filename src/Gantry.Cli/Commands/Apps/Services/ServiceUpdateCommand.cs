@@ -42,7 +42,12 @@ internal static class ServiceUpdateCommand
         );
         var rollback = command.AddFlag("--rollback", "Undo the last update, like 'gantry service rollback'");
         return command
-            .With(deployer.Flags.Options, deployer.NoResolveImage, deployer.AllowEmptyVolumes, shared.Common.Accept)
+            .With([
+                .. deployer.Flags.Options,
+                deployer.NoResolveImage,
+                deployer.AllowEmptyVolumes,
+                shared.Common.Accept,
+            ])
             .WithChangeOptions(shared)
             .WithAction(shared, async (context, ct) =>
             {

@@ -1,12 +1,7 @@
 using System.CommandLine;
-using System.Globalization;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
-using Gantry.Compose.Values;
 using Gantry.Model.Api;
-using Gantry.Model.Services;
-using Gantry.Model.Settings;
-using Gantry.Model.Sources;
 
 namespace Gantry.Cli.Commands.Cluster.Administration;
 

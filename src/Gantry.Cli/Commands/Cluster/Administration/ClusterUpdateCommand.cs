@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
+using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Compose.Values;
 using Gantry.Model.Api;

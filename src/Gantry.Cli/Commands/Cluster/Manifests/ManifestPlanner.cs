@@ -1,7 +1,7 @@
 using Gantry.Cli.Commands.Apps.Deployments;
+using Gantry.Cli.Commands.Apps.Stacks;
 using Gantry.Cli.Commands.Cluster.Nodes;
 using Gantry.Cli.Commands.Cluster.Provisioning;
-using Gantry.Cli.Commands.Apps.Stacks;
 using Gantry.Cli.Output;
 using Gantry.Cli.Remote;
 using Gantry.Client.Routes;

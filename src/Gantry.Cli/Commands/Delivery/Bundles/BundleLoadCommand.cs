@@ -21,7 +21,7 @@ internal sealed class BundleLoadCommand(CommandContext context, BundleFileReader
         var file = command.AddArgument("FILE", "A file of 'gantry bundle create'");
         var allowEmpty = command.Declare(AllowEmptyVolumesOption.Create());
         return command
-            .With(shared.Common.Yes, shared.Common.FileAnswers, shared.Common.Accept)
+            .With([shared.Common.Yes, .. shared.Common.FileAnswers, shared.Common.Accept])
             .WithChangeOptions(shared)
             .WithAction(shared, async (context, ct) =>
             {

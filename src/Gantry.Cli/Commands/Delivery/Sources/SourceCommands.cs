@@ -47,7 +47,7 @@ internal static class SourceCommands
         var stack = command.Declare(CreateStackArgument(shared));
         var rebuild = command.AddFlag("--rebuild", "Build its images again, without the cache");
         return command
-            .With(shared.Common.Accept, shared.Common.FileAnswers)
+            .With([shared.Common.Accept, .. shared.Common.FileAnswers])
             .WithChangeOptions(shared)
             .WithAction(shared, (context, ct) =>
                 new ChangeSubmitter(context) { Fetches = true }.RunAsync(

@@ -17,7 +17,7 @@ internal static class SourceUpdateCommand
         var command = new Command(
             "update",
             "Change single settings of a source, such as its token. An empty name or path restores the default"
-        ).With(stack, git.Settings, shared.Common.FileAnswers);
+        ).With([stack, .. git.Settings, .. shared.Common.FileAnswers]);
         var allowRemove = command.Declare(CreateList("--allow-rm", "Allow rule to remove", "FIELD=VALUE"));
         var files = command.Declare(CreateList("--file", "Compose file, in place of the present ones", "FILE"));
         var envFiles = command.Declare(

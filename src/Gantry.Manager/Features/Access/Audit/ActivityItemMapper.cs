@@ -1,12 +1,12 @@
 using System.Runtime.CompilerServices;
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Planning;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Planning;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Access.Audit;
 

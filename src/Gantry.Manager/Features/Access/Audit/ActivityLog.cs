@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using Gantry.Store;
 using Gantry.Model.Events;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Access.Audit;
 

@@ -1,10 +1,10 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Access.Masking;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Access.Audit;

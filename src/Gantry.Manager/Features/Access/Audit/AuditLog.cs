@@ -1,6 +1,6 @@
 using Gantry.Manager.Features.Observe.Events;
-using Gantry.Store;
 using Gantry.Model.Events;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Access.Audit;
 

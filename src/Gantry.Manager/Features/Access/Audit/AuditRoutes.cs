@@ -3,9 +3,9 @@ using System.Text.Json;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Observe.Events;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Access.Audit;

@@ -1,8 +1,8 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Gantry.Manager.Leadership;
-using Gantry.Store;
 using Gantry.Model.Events;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Access.Audit;

@@ -1,11 +1,11 @@
-using Gantry.Model.Json;
-using System.Text.Json.Serialization.Metadata;
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Model.Api;
+using Gantry.Model.Json;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Access.Masking;
 
@@ -48,12 +48,17 @@ internal sealed class JsonMasker(StateStore store, StackValueCache cache, Caller
     /// <inheritdoc cref="Transport.ResponseMask.Find"/>
     public Func<string, string>? FindMessageMask(string stack) => CanExec(stack) ? null : GetValues(stack).MaskMessage;
 
-    private void Write(Utf8JsonWriter writer, JsonElement value, JsonTypeInfo? type, MaskRule rule, string? stack) {
-// The members of a record have rules of their own, whatever it is called.
-var hasOwnRules = rule == MaskRule.KnownValues || (rule != MaskRule.Always && type?.Kind == JsonTypeInfoKind.Object);
-if (value.ValueKind == JsonValueKind.Object && hasOwnRules) WriteObject(writer, value, type, FindStack(value) ?? stack);
-else if (value.ValueKind == JsonValueKind.Object) WriteMap(writer, value, MaskRules.GetElement(type), rule, stack);
-else if (value.ValueKind == JsonValueKind.Array) WriteArray(writer, value, MaskRules.GetElement(type), rule, stack);
+    private void Write(Utf8JsonWriter writer, JsonElement value, JsonTypeInfo? type, MaskRule rule, string? stack)
+    {
+        // The members of a record have rules of their own, whatever it is called.
+        var hasOwnRules =
+            rule == MaskRule.KnownValues || (rule != MaskRule.Always && type?.Kind == JsonTypeInfoKind.Object);
+        if (value.ValueKind == JsonValueKind.Object && hasOwnRules)
+            WriteObject(writer, value, type, FindStack(value) ?? stack);
+        else if (value.ValueKind == JsonValueKind.Object)
+            WriteMap(writer, value, MaskRules.GetElement(type), rule, stack);
+        else if (value.ValueKind == JsonValueKind.Array)
+            WriteArray(writer, value, MaskRules.GetElement(type), rule, stack);
         else if (value.ValueKind == JsonValueKind.String)
             writer.WriteStringValue(MaskText(value.GetString()!, rule, stack));
         else
@@ -74,8 +79,8 @@ else if (value.ValueKind == JsonValueKind.Array) WriteArray(writer, value, MaskR
         foreach (var member in value.EnumerateObject())
         {
             var mask = MaskRules.Select(type, member.Name);
-writer.WritePropertyName(member.Name);
-Write(writer, member.Value, mask.Type, SelectRule(mask, stack), stack);
+            writer.WritePropertyName(member.Name);
+            Write(writer, member.Value, mask.Type, SelectRule(mask, stack), stack);
         }
 
         writer.WriteEndObject();
@@ -83,15 +88,16 @@ Write(writer, member.Value, mask.Type, SelectRule(mask, stack), stack);
     }
 
     private MaskRule SelectRule(MemberMask mask, string? stack)
-{
-if (_isInForgotten && mask.QuotesContainer) return MaskRule.Always;
+    {
+        if (_isInForgotten && mask.QuotesContainer)
+            return MaskRule.Always;
 
-// Only what belongs to a stack comes from compose files.
-return mask.Rule == MaskRule.UnlessLiteral && stack is null ? MaskRule.KnownValues : mask.Rule;
-}
+        // Only what belongs to a stack comes from compose files.
+        return mask.Rule == MaskRule.UnlessLiteral && stack is null ? MaskRule.KnownValues : mask.Rule;
+    }
 
-/// <summary>
-/// Whether this is a deployment, an event or a notification that has outlived its stack, whose values are therefore
+    /// <summary>
+    /// Whether this is a deployment, an event or a notification that has outlived its stack, whose values are therefore
     /// unknown. An event with an actor describes a request, and quotes no container.
     /// </summary>
     private bool IsOfRemovedStack(JsonElement value)
@@ -129,7 +135,13 @@ return mask.Rule == MaskRule.UnlessLiteral && stack is null ? MaskRule.KnownValu
         writer.WriteEndObject();
     }
 
-    private void WriteArray(Utf8JsonWriter writer, JsonElement array, JsonTypeInfo? element, MaskRule rule, string? stack)
+    private void WriteArray(
+        Utf8JsonWriter writer,
+        JsonElement array,
+        JsonTypeInfo? element,
+        MaskRule rule,
+        string? stack
+    )
     {
         writer.WriteStartArray();
         foreach (var item in array.EnumerateArray())

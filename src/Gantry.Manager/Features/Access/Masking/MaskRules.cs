@@ -11,25 +11,26 @@ namespace Gantry.Manager.Features.Access.Masking;
 internal static partial class MaskRules
 {
     /// <summary>Members that name an object. Clients send them back, so they stay even if a variable has the same value.</summary>
-    private static readonly HashSet<string> Identifiers = [
-            "__metrics_path__",
-            "displayState",
-            "fullName",
-            "hostname",
-            "hosts",
-            "id",
-            "image",
-            "name",
-            "node",
-            "page",
-            "ports",
-            "service",
-            "stack",
-            "state",
-            "subject",
-            "targets",
-            "task",
-        ];
+    private static readonly HashSet<string> Identifiers =
+    [
+        "__metrics_path__",
+        "displayState",
+        "fullName",
+        "hostname",
+        "hosts",
+        "id",
+        "image",
+        "name",
+        "node",
+        "page",
+        "ports",
+        "service",
+        "stack",
+        "state",
+        "subject",
+        "targets",
+        "task",
+    ];
 
     private static readonly ConcurrentDictionary<JsonTypeInfo, Dictionary<string, MemberMask>> MembersByType = [];
 
@@ -43,27 +44,32 @@ internal static partial class MaskRules
     ];
 
     /// <param name="owner">Null if the type is not known. Nothing is shown then.</param>
-    public static MemberMask Select(JsonTypeInfo? owner, string member) =>
-        owner?.Kind switch
-        {
-            null => Unknown,
-            JsonTypeInfoKind.Object => GetMembers(owner).GetValueOrDefault(member, Unknown),
-            _ => new(SelectByName(member), GetElement(owner)),
-        };
+    public static MemberMask Select(JsonTypeInfo? owner, string member)
+    {
+        if (owner is null)
+            return Unknown;
+        return owner.Kind == JsonTypeInfoKind.Object
+            ? GetMembers(owner).GetValueOrDefault(member, Unknown)
+            : new(SelectByName(member), GetElement(owner));
+    }
 
     /// <summary>Returns the type of the entries of a list or a map, and any other type itself.</summary>
     public static JsonTypeInfo? GetElement(JsonTypeInfo? type) =>
         type?.ElementType is { } element ? type.Options.GetTypeInfo(element) : type;
 
     /// <summary>Lists the members of a type, and of all types inside it that are not in the set yet.</summary>
-    public static IEnumerable<(JsonTypeInfo Owner, string Name, MemberMask Mask)> ListMembers(JsonTypeInfo type, HashSet<JsonTypeInfo> seen)
+    public static IEnumerable<(JsonTypeInfo Owner, string Name, MemberMask Mask)> ListMembers(
+        JsonTypeInfo type,
+        HashSet<JsonTypeInfo> seen
+    )
     {
         if (type.ElementType is not null)
             return ListMembers(GetElement(type)!, seen);
         if (!seen.Add(type))
             return [];
 
-        return GetMembers(type).SelectMany(member => ListMembers(member.Value.Type!, seen).Prepend((type, member.Key, member.Value)));
+        return GetMembers(type)
+            .SelectMany(member => ListMembers(member.Value.Type!, seen).Prepend((type, member.Key, member.Value)));
     }
 
     /// <summary>Whether clients may parse the text: as a state, a number, an address, a duration or a time.</summary>
@@ -85,19 +91,24 @@ internal static partial class MaskRules
     }
 
     private static Dictionary<string, MemberMask> GetMembers(JsonTypeInfo type) =>
-        MembersByType.GetOrAdd(type, owner => owner.Properties.Where(member => member.Get is not null).ToDictionary(member => member.Name, Read));
+        MembersByType.GetOrAdd(type, owner =>
+            owner.Properties.Where(member => member.Get is not null).ToDictionary(member => member.Name, Read)
+        );
 
     private static MemberMask Read(JsonPropertyInfo member)
     {
         var type = member.Options.GetTypeInfo(member.PropertyType);
-        var attributes = member.AttributeProvider ?? throw new InvalidOperationException($"The attributes of '{member.Name}' were trimmed.");
+        var attributes = member.AttributeProvider
+            ?? throw new InvalidOperationException($"The attributes of '{member.Name}' were trimmed.");
         return attributes.GetCustomAttributes(typeof(MaskedAttribute), inherit: false) is [MaskedAttribute masked]
             ? new(masked.Rule, type) { IsDeclared = true, QuotesContainer = masked.QuotesContainer }
             : new(SelectByName(member.Name), type);
     }
 
     private static MaskRule SelectByName(string member) =>
-        Identifiers.Contains(member) || member.EndsWith("Id", StringComparison.Ordinal) ? MaskRule.Never : MaskRule.KnownValues;
+        Identifiers.Contains(member) || member.EndsWith("Id", StringComparison.Ordinal)
+            ? MaskRule.Never
+            : MaskRule.KnownValues;
 
     [GeneratedRegex(@"^([A-Za-z_.-]*|[0-9TZ:.+/-]*)\z")]
     private static partial Regex TokenRegex();

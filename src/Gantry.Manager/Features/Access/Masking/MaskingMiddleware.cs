@@ -1,7 +1,7 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Delivery.RegistryApi;
-using Gantry.Store;
 using Gantry.Manager.Transport;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

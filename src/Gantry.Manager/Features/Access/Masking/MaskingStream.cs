@@ -1,8 +1,8 @@
+using System.Buffers;
+using System.Text.Json.Serialization.Metadata;
+using Gantry.Host.Streams;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
-using System.Text.Json.Serialization.Metadata;
-using System.Buffers;
-using Gantry.Host.Streams;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Access.Masking;
@@ -14,7 +14,7 @@ namespace Gantry.Manager.Features.Access.Masking;
 internal sealed class MaskingStream(HttpResponse response, Stream inner, JsonMasker masker) : UnseekableStream
 {
     private const string EventStream = "text/event-stream";
-private const string ProblemContentType = "application/problem+json";
+    private const string ProblemContentType = "application/problem+json";
 
     private readonly ArrayBufferWriter<byte> _line = new();
     private readonly ArrayBufferWriter<byte> _output = new();
@@ -69,16 +69,18 @@ private const string ProblemContentType = "application/problem+json";
     }
 
     private JsonTypeInfo? FindType()
-{
-var http = response.HttpContext;
-if (response.ContentType == ProblemContentType) return ApiJsonContext.Default.ApiProblem;
-if (response.ContentType == EventStream) return http.Features.Get<ServerSentEventWriter>()?.DataType;
+    {
+        var http = response.HttpContext;
+        if (response.ContentType == ProblemContentType)
+            return ApiJsonContext.Default.ApiProblem;
+        if (response.ContentType == EventStream)
+            return http.Features.Get<ServerSentEventWriter>()?.DataType;
 
-var declared = http.GetEndpoint()?.Metadata.GetMetadata<RouteMetadata>()?.Response;
-return declared is null ? null : ApiJsonContext.Default.GetTypeInfo(declared);
-}
+        var declared = http.GetEndpoint()?.Metadata.GetMetadata<RouteMetadata>()?.Response;
+        return declared is null ? null : ApiJsonContext.Default.GetTypeInfo(declared);
+    }
 
-private static int FindEventData(ReadOnlySpan<byte> line) =>
+    private static int FindEventData(ReadOnlySpan<byte> line) =>
         line.StartsWith(DataField) ? DataField.Length : line.Length;
 
     private async ValueTask SendAsync(CancellationToken ct)

@@ -3,10 +3,10 @@ using System.Security.Cryptography;
 using System.Text;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Store;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Access.Masking;
 

@@ -1,8 +1,8 @@
 using System.Security.Claims;
 using System.Text.Json.Nodes;
 using Gantry.Manager.Features.Access.Users;
-using Gantry.Store;
 using Gantry.Model.Users;
+using Gantry.Store;
 using Microsoft.IdentityModel.JsonWebTokens;
 
 namespace Gantry.Manager.Features.Access.SingleSignOn;

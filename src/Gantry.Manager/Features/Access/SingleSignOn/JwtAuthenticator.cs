@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using Gantry.Client.Routes;
 using Gantry.Manager.Features.Access.Users;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Users;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Protocols;

@@ -1,8 +1,8 @@
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Users;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Access.Users;
 

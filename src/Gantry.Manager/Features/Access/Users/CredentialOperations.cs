@@ -3,14 +3,14 @@ using System.Security.Cryptography;
 using System.Text;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Sources;
 using Gantry.Model.Users;
+using Gantry.Orchestration.Planning.Conditions;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Access.Users;
 

@@ -1,6 +1,6 @@
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Users;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Access.Users;
 

@@ -1,9 +1,9 @@
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Users;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Access.Users;
 

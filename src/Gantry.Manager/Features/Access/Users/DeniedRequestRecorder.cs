@@ -1,8 +1,8 @@
 using System.Globalization;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Threading;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Access.Users;

@@ -1,11 +1,11 @@
 using System.Collections.ObjectModel;
 using Gantry.Http;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Users;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Access.Users;

@@ -1,7 +1,7 @@
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Users;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Access.Users;
 

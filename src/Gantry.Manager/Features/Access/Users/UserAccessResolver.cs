@@ -1,6 +1,6 @@
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Model.Users;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Access.Users;
 

@@ -1,5 +1,5 @@
-using Gantry.Store;
 using Gantry.Model.Api;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Access.Users;
 

@@ -1,10 +1,10 @@
 using Gantry.Manager.Leadership;
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Orchestration.Usage;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Apps.Autoscaling;

@@ -1,10 +1,10 @@
 using System.Globalization;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Usage;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Apps.Autoscaling;

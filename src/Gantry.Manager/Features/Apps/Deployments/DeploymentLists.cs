@@ -1,7 +1,7 @@
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Deployments;
 

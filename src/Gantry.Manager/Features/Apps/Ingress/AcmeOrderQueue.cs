@@ -1,5 +1,5 @@
-using Gantry.Store;
 using Gantry.Model.Certificates;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Ingress;
 

@@ -2,11 +2,11 @@ using System.Security.Cryptography;
 using System.Text;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Leadership;
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Store;
 using Gantry.Model.Certificates;
 using Gantry.Model.Events;
 using Gantry.Model.Ingress;
+using Gantry.Orchestration.Planning.Conditions;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Apps.Ingress;

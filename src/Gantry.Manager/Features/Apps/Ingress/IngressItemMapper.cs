@@ -1,9 +1,9 @@
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Certificates;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Orchestration.Usage;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Ingress;
 

@@ -1,8 +1,8 @@
-using Gantry.Store;
 using Gantry.Model.Certificates;
 using Gantry.Model.Ingress;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Ingress;
 

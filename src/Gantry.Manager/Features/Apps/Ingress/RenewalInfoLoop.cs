@@ -1,7 +1,7 @@
 using Gantry.Manager.Leadership;
-using Gantry.Store;
 using Gantry.Model.Certificates;
 using Gantry.Model.Events;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Apps.Ingress;

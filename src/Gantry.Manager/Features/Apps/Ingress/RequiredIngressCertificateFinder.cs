@@ -1,7 +1,7 @@
-using Gantry.Store;
 using Gantry.Model.Certificates;
 using Gantry.Model.Ingress;
 using Gantry.Model.Services;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Ingress;
 

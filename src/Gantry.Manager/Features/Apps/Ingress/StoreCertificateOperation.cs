@@ -2,12 +2,12 @@ using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Certificates;
 using Gantry.Model.Events;
 using Gantry.Model.Ingress;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Ingress;
 

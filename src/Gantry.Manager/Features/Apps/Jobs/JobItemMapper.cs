@@ -1,9 +1,9 @@
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Planning.Conditions;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Jobs;
 

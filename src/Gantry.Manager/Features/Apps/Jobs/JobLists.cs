@@ -1,10 +1,10 @@
 using System.Globalization;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Jobs;
 

@@ -1,5 +1,4 @@
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -7,6 +6,7 @@ using Gantry.Model.Jobs;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Jobs;
 

@@ -1,11 +1,11 @@
 using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Jobs;
 

@@ -1,7 +1,4 @@
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Dangers;
-using Gantry.Orchestration.Schedule;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
@@ -9,7 +6,9 @@ using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Dangers;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Schedule;
 
 namespace Gantry.Manager.Features.Apps.Jobs;
 

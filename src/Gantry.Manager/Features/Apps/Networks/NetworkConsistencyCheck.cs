@@ -1,9 +1,9 @@
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Networks;
 

@@ -1,8 +1,8 @@
-using Gantry.Orchestration.Planning;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Networks;
+using Gantry.Orchestration.Planning;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Networks;
 

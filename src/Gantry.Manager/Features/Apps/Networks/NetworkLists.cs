@@ -1,7 +1,7 @@
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Networks;
 

@@ -1,6 +1,6 @@
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.Api;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Apps.Networks;

@@ -1,9 +1,9 @@
 using Gantry.Manager.Leadership;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Orchestration.Usage;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Apps.Requests;

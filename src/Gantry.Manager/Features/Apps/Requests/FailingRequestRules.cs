@@ -1,4 +1,3 @@
-using Gantry.Store;
 using Gantry.Model.Ingress;
 using Gantry.Orchestration.Usage;
 

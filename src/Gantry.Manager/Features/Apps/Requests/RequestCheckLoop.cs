@@ -1,11 +1,11 @@
 using Gantry.Manager.Leadership;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Ingress;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Usage;
+using Gantry.Store;
 using Gantry.Wire;
 using Microsoft.Extensions.Logging;
 

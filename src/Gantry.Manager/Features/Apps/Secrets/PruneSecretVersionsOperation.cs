@@ -1,9 +1,9 @@
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Secrets;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Secrets;
 

@@ -1,11 +1,11 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Secrets;
 

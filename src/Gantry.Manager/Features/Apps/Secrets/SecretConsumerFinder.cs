@@ -1,8 +1,8 @@
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Secrets;
 

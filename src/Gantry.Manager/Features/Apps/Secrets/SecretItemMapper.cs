@@ -1,11 +1,11 @@
 using Gantry.Manager.Features.Apps.Tasks;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Secrets;
 

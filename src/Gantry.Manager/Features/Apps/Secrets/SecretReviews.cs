@@ -1,7 +1,7 @@
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Secrets;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Secrets;
 

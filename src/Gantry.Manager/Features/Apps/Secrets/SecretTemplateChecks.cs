@@ -1,7 +1,7 @@
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Secrets;
 

@@ -5,9 +5,9 @@ using Gantry.Host.Files;
 using Gantry.Host.Processes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Secrets;
 

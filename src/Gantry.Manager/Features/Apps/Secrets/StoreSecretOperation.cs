@@ -1,6 +1,5 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
@@ -9,6 +8,7 @@ using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Secrets;
 

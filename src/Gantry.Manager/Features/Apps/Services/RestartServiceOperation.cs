@@ -1,5 +1,4 @@
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;

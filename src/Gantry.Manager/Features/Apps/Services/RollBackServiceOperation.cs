@@ -1,7 +1,4 @@
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
-using Gantry.Store.Tables;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -9,6 +6,9 @@ using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
+using Gantry.Store.Tables;
 
 namespace Gantry.Manager.Features.Apps.Services;
 

@@ -1,10 +1,9 @@
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Dangers;
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Dangers;
 using Gantry.Orchestration.Queries;
 
 namespace Gantry.Manager.Features.Apps.Services;

@@ -1,13 +1,13 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Apps.Jobs;
 using Gantry.Manager.Features.Apps.Tasks;
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Planning.Conditions;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Services;
 

@@ -1,10 +1,9 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.Features.Apps.Tasks;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
-using Gantry.Orchestration.Queries;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Apps.Services;

@@ -1,7 +1,7 @@
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Model.Certificates;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

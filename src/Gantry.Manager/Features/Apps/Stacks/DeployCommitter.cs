@@ -1,15 +1,15 @@
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Apps.Secrets;
 using Gantry.Manager.Features.Data.ProjectFiles;
 using Gantry.Manager.Features.Delivery.RegistryLogins;
-using Gantry.Manager.Features.Apps.Secrets;
-using Gantry.Orchestration.Dangers;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Dangers;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Apps.Stacks;

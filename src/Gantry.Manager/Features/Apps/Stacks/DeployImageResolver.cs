@@ -1,12 +1,12 @@
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Delivery.Images;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Images;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

@@ -1,15 +1,15 @@
 using System.Collections.ObjectModel;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Delivery.Images;
-using Gantry.Manager.Features.Data.ProjectFiles;
-using Gantry.Manager.Features.Delivery.RegistryLogins;
 using Gantry.Manager.Features.Apps.Secrets;
+using Gantry.Manager.Features.Data.ProjectFiles;
 using Gantry.Manager.Features.Data.Volumes;
-using Gantry.Store;
+using Gantry.Manager.Features.Delivery.Images;
+using Gantry.Manager.Features.Delivery.RegistryLogins;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

@@ -1,17 +1,17 @@
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Dangers;
-using Gantry.Orchestration.Planning;
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Orchestration.Schedule.Filters;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Nodes;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Dangers;
+using Gantry.Orchestration.Planning;
+using Gantry.Orchestration.Planning.Conditions;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Schedule.Filters;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

@@ -1,10 +1,10 @@
-using Gantry.Store;
 using Gantry.Model.Configs;
 using Gantry.Model.Networks;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

@@ -1,7 +1,7 @@
-using Gantry.Orchestration.Dangers;
 using Gantry.Model.Jobs;
 using Gantry.Model.Registries;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Dangers;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

@@ -1,11 +1,11 @@
 using Gantry.Compose.Editing;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

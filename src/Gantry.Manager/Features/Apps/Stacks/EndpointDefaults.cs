@@ -1,9 +1,9 @@
 using System.Net;
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Store;
 using Gantry.Model.Ingress;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Planning.Conditions;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

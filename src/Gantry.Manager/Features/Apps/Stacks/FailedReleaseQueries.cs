@@ -1,7 +1,7 @@
-using Gantry.Store;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Apps.Stacks;

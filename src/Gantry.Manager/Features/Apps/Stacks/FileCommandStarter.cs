@@ -1,13 +1,13 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Apps.Jobs;
 using Gantry.Manager.Features.Apps.Secrets;
-using Gantry.Orchestration.Dangers;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Dangers;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

@@ -1,8 +1,8 @@
 using Gantry.Compose.Editing;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

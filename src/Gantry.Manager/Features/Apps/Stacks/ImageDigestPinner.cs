@@ -1,10 +1,10 @@
 using Gantry.Manager.BlobStorage;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Images;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Apps.Stacks;

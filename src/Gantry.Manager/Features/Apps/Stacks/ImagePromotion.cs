@@ -1,9 +1,9 @@
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Dangers;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Dangers;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

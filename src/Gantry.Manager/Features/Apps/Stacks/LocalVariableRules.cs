@@ -1,9 +1,9 @@
 using System.Text.RegularExpressions;
 using Gantry.Compose;
 using Gantry.Compose.Interpolation;
-using Gantry.Orchestration.Dangers;
 using Gantry.Model.Api;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Dangers;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

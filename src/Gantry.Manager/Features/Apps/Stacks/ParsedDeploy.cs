@@ -1,7 +1,7 @@
-using Gantry.Orchestration.Dangers;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Dangers;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

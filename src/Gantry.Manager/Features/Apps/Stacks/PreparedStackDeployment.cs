@@ -1,14 +1,14 @@
 using System.Collections.ObjectModel;
 using Gantry.Manager.Changes;
-using Gantry.Manager.Features.Delivery.Images;
 using Gantry.Manager.Features.Apps.Secrets;
-using Gantry.Orchestration.Dangers;
-using Gantry.Store;
+using Gantry.Manager.Features.Delivery.Images;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Registries;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Dangers;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

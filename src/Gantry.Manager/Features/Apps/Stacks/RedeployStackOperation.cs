@@ -1,10 +1,10 @@
 using Gantry.Compose;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Stacks;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

@@ -1,10 +1,10 @@
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Dangers;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Dangers;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

@@ -2,16 +2,16 @@ using System.Text.RegularExpressions;
 using Gantry.Compose;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Apps.Ingress;
-using Gantry.Orchestration.Allocate;
-using Gantry.Orchestration.Schedule;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Allocate;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Schedule;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

@@ -1,9 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gantry.Manager.Features.Apps.Secrets;
-using Gantry.Orchestration.Dangers;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Dangers;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Apps.Stacks;

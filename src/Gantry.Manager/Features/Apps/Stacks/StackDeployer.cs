@@ -1,8 +1,8 @@
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

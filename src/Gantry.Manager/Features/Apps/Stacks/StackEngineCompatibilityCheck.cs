@@ -1,7 +1,7 @@
-using Gantry.Orchestration.Schedule.Filters;
-using Gantry.Store;
 using Gantry.Model.Nodes;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Schedule.Filters;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

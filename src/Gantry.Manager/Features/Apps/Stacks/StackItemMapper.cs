@@ -1,5 +1,3 @@
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.ProjectFiles;
@@ -7,7 +5,9 @@ using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Planning.Conditions;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

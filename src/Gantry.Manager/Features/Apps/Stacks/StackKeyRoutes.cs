@@ -3,11 +3,11 @@ using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Apps.Secrets;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Secrets;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

@@ -2,15 +2,14 @@ using System.Globalization;
 using Gantry.Client.Routes;
 using Gantry.Compose;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Features.Access.Users;
 using Gantry.Manager.Features.Apps.Services;
 using Gantry.Manager.Features.Apps.Tasks;
-using Gantry.Manager.Features.Access.Users;
-using Gantry.Orchestration.Planning;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Stacks;
-using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Planning;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Apps.Stacks;

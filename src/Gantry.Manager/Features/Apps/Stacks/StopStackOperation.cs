@@ -1,9 +1,9 @@
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

@@ -1,9 +1,9 @@
-using Gantry.Orchestration.Dangers;
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Dangers;
+using Gantry.Orchestration.Planning.Conditions;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Apps.Stacks;

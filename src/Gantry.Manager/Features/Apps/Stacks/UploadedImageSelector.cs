@@ -1,8 +1,8 @@
 using Gantry.Manager.BlobStorage;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Stacks;
 

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;

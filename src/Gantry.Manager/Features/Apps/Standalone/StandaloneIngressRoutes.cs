@@ -3,10 +3,10 @@ using Gantry.Client.Routes;
 using Gantry.Compose;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Standalone;
 

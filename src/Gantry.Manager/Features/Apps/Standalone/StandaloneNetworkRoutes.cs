@@ -1,11 +1,11 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Apps.Networks;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Standalone;
 

@@ -2,11 +2,11 @@ using System.Text.RegularExpressions;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Data.Volumes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Standalone;
 

@@ -1,12 +1,12 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Orchestration.Planning;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Planning;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Standalone;
 

@@ -1,12 +1,12 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
-using Gantry.Orchestration.Planning.Explaining;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Planning.Explaining;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Apps.Tasks;

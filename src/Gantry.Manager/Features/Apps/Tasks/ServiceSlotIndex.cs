@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Tasks;
 

@@ -1,8 +1,8 @@
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Tasks;
 

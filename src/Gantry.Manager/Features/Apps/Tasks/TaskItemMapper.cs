@@ -1,10 +1,10 @@
 using System.Collections.ObjectModel;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Apps.Tasks;
 

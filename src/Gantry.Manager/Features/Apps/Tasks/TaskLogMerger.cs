@@ -1,11 +1,11 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Tasks;
 using Gantry.Model.Threading;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Apps.Tasks;

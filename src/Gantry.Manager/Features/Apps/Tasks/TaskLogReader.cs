@@ -3,11 +3,11 @@ using System.Text.Json;
 using Gantry.Host.Streams;
 using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Apps.Tasks;

@@ -1,11 +1,11 @@
 using System.IO.Pipelines;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 using Gantry.Wire;
 using Microsoft.AspNetCore.Http;
 

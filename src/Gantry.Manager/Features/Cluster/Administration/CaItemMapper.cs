@@ -1,7 +1,7 @@
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Settings;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Administration;
 

@@ -1,9 +1,9 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Administration;
 

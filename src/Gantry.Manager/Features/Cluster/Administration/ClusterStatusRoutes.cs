@@ -1,13 +1,13 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.BlobStorage;
-using Gantry.Manager.Features.Data.Backups;
-using Gantry.Manager.Features.Observe.Conditions;
 using Gantry.Manager.Features.Cluster.Managers;
+using Gantry.Manager.Features.Data.Backups;
 using Gantry.Manager.Features.Data.RestoreReview;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
+using Gantry.Manager.Features.Observe.Conditions;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Administration;
 

@@ -1,10 +1,10 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
 using Gantry.Orchestration.Planning.Rebalancing;
 using Gantry.Orchestration.Volumes;
 using Gantry.Store;
-using Gantry.Manager.Transport;
-using Gantry.Model.Api;
 
 namespace Gantry.Manager.Features.Cluster.Administration;
 

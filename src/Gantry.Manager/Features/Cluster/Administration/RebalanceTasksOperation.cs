@@ -1,9 +1,9 @@
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Planning.Rebalancing;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
+using Gantry.Orchestration.Planning.Rebalancing;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Administration;
 

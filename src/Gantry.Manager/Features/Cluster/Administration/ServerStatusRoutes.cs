@@ -1,9 +1,9 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Managers;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 

@@ -5,10 +5,7 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Events;
-using Gantry.Model.Networks;
-using Gantry.Model.Services;
 using Gantry.Model.Settings;
-using Gantry.Model.Sources;
 using Gantry.Orchestration.Allocate;
 using Gantry.Store;
 
@@ -48,9 +45,10 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, Encryptio
         )
             throw ApiProblemFactory.CreateRefused(invalid);
 
-        if (request.Name is { } name && NodeIdentityRules.ValidateName(name) is { } rule) throw ApiProblemFactory.CreateRefused($"Invalid cluster name: {rule}.");
+        if (request.Name is { } name && NodeIdentityRules.ValidateName(name) is { } rule)
+            throw ApiProblemFactory.CreateRefused($"Invalid cluster name: {rule}.");
 
-var next = ClusterSettingTable.All.Aggregate(settings, (merged, setting) => setting.Apply(merged, request));
+        var next = ClusterSettingTable.All.Aggregate(settings, (merged, setting) => setting.Apply(merged, request));
         foreach (var setting in ClusterSettingTable.All)
         {
             if (setting.Check(next) is { } problem)

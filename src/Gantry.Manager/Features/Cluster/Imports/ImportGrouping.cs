@@ -1,8 +1,8 @@
 using Gantry.Compose.Importing;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Importing;
 using Gantry.Model.Nodes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Imports;
 

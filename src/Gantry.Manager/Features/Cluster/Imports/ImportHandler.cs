@@ -1,14 +1,14 @@
 using System.Text.Json;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.Features.Apps.Stacks;
+using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.Features.Data.Volumes;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Importing;
 using Gantry.Model.NodeOperations;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Cluster.Imports;

@@ -1,7 +1,7 @@
 using Gantry.Compose.Importing;
-using Gantry.Store;
 using Gantry.Model.Importing;
 using Gantry.Model.Json;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Imports;
 

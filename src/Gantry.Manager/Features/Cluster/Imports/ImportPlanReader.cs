@@ -2,12 +2,12 @@ using System.Text.Json.Nodes;
 using Gantry.Compose.Importing;
 using Gantry.Manager.Features.Apps.Stacks;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Importing;
 using Gantry.Model.Json;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Cluster.Imports;

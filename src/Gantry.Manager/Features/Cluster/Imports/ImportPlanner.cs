@@ -2,7 +2,6 @@ using Gantry.Compose;
 using Gantry.Compose.Importing;
 using Gantry.Compose.Reading;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Importing;
@@ -11,6 +10,7 @@ using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Imports;
 

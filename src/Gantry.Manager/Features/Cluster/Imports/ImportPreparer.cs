@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Cluster.NodeOperations;
-using Gantry.Manager.Features.Cluster.Nodes;
 using Gantry.Manager.Features.Apps.Secrets;
 using Gantry.Manager.Features.Apps.Stacks;
 using Gantry.Manager.Features.Apps.Standalone;
+using Gantry.Manager.Features.Cluster.NodeOperations;
+using Gantry.Manager.Features.Cluster.Nodes;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Secrets;

@@ -1,13 +1,13 @@
-using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
+using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Model.Ids;
 using Gantry.Model.Importing;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Cluster.Imports;

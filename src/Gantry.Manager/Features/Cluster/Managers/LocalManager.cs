@@ -1,4 +1,3 @@
-using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Store.Etcd;
 

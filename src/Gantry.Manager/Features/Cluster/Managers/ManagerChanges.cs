@@ -1,13 +1,13 @@
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Schedule.Filters;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Schedule.Filters;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Managers;
 

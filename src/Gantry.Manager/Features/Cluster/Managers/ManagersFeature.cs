@@ -1,7 +1,6 @@
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Gantry.Manager.Features.Cluster.Managers;
 

@@ -1,9 +1,9 @@
-using Gantry.Store;
-using Gantry.Store.Etcd;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
+using Gantry.Store.Etcd;
 
 namespace Gantry.Manager.Features.Cluster.Managers;
 

@@ -1,7 +1,7 @@
-using Gantry.Orchestration.Planning;
-using Gantry.Store;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
+using Gantry.Orchestration.Planning;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.NodeOperations;
 

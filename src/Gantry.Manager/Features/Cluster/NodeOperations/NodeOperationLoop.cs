@@ -2,10 +2,10 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
+using Gantry.Store;
 using Gantry.Wire;
 using Microsoft.Extensions.Logging;
 

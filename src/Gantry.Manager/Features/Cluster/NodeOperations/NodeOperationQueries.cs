@@ -1,6 +1,6 @@
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.NodeOperations;
 

@@ -2,12 +2,12 @@ using System.Globalization;
 using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Cluster.NodeOperations;

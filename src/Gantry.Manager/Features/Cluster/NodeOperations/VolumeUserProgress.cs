@@ -1,10 +1,10 @@
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Planning.Conditions;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.NodeOperations;
 

@@ -1,10 +1,10 @@
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Nodes;
 

@@ -1,6 +1,6 @@
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
+using Gantry.Store;
 using Gantry.Wire;
 using Microsoft.Extensions.Logging;
 

@@ -1,8 +1,8 @@
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Planning.Explaining;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
+using Gantry.Orchestration.Planning.Explaining;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Nodes;
 

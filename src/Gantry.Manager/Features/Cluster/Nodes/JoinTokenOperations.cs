@@ -3,12 +3,12 @@ using System.Security.Cryptography;
 using System.Text;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Nodes;
 

@@ -1,8 +1,8 @@
-using Gantry.Store;
 using Gantry.Model.Nodes;
 using Gantry.Model.Provisioning;
 using Gantry.Model.Services;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Nodes;
 

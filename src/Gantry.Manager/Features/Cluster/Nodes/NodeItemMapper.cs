@@ -1,9 +1,9 @@
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Orchestration.Planning.Conditions;
 using Gantry.Orchestration.Usage;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Nodes;
 

@@ -1,11 +1,11 @@
-using Gantry.Orchestration.Planning.Explaining;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Planning.Explaining;
 using Gantry.Orchestration.Usage;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Nodes;
 

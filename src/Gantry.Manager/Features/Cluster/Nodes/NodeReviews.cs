@@ -1,11 +1,11 @@
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Planning;
-using Gantry.Orchestration.Schedule.Filters;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Sources;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Planning;
+using Gantry.Orchestration.Schedule.Filters;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Nodes;
 

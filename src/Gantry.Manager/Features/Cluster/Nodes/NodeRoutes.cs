@@ -1,12 +1,12 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Orchestration.Usage;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Cluster.Nodes;

@@ -1,6 +1,4 @@
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
@@ -8,6 +6,8 @@ using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Nodes;
 

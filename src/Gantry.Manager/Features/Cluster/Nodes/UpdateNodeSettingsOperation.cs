@@ -1,12 +1,12 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Planning;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Orchestration.Planning;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Nodes;
 

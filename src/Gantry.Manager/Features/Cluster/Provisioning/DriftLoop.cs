@@ -1,10 +1,10 @@
 using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.Leadership;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Provisioning;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Cluster.Provisioning;

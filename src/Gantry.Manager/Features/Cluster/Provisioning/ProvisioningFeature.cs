@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
-using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.Features.Apps.Stacks;
+using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
 using Microsoft.Extensions.DependencyInjection;

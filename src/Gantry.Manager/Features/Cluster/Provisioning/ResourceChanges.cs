@@ -1,13 +1,13 @@
 using System.Text.Json;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Cluster.NodeOperations;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Provisioning;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Provisioning;
 

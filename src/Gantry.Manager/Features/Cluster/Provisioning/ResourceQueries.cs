@@ -1,9 +1,9 @@
 using Gantry.Manager.Features.Cluster.NodeOperations;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Provisioning;
 

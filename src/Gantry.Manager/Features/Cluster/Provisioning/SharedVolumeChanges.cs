@@ -1,8 +1,8 @@
 using Gantry.Manager.Features.Data.Volumes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Provisioning;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Provisioning;
 

@@ -2,10 +2,10 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.Features.Data.Volumes;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Cluster.Provisioning;

@@ -1,10 +1,10 @@
 using Gantry.Manager.Features.Cluster.Managers;
 using Gantry.Manager.Leadership;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Managers;
 using Gantry.Model.Migrations;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Cluster.Upgrades;

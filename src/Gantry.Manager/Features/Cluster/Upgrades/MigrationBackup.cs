@@ -2,8 +2,8 @@ using Gantry.Backup;
 using Gantry.Backup.Archive;
 using Gantry.Backup.Storage;
 using Gantry.Manager.Features.Data.Backups;
-using Gantry.Store;
 using Gantry.Model.Migrations;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Cluster.Upgrades;

@@ -1,8 +1,8 @@
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Upgrades;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Cluster.Upgrades;

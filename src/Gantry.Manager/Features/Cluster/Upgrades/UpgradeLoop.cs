@@ -1,9 +1,9 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Leadership;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Cluster.Upgrades;

@@ -3,12 +3,12 @@ using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Cluster.Managers;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Upgrades;
+using Gantry.Store;
 using Gantry.Wire;
 using Microsoft.AspNetCore.Http;
 

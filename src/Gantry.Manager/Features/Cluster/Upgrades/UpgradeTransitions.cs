@@ -1,7 +1,6 @@
 using Gantry.Manager.Changes;
-using Gantry.Manager.Features.Data.Backups;
 using Gantry.Manager.Features.Cluster.NodeOperations;
-using Gantry.Store;
+using Gantry.Manager.Features.Data.Backups;
 using Gantry.Manager.Transport;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
@@ -9,6 +8,7 @@ using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Upgrades;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Cluster.Upgrades;
 

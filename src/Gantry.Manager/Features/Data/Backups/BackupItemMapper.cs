@@ -1,9 +1,9 @@
 using Gantry.Manager.Features.Cluster.NodeOperations;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups;
 

@@ -1,12 +1,12 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.Leadership;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Data.Backups;

@@ -1,10 +1,10 @@
 using Gantry.Backup.Archive;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups;
 

@@ -1,11 +1,11 @@
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Backups;
 using Gantry.Model.Jobs;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups;
 

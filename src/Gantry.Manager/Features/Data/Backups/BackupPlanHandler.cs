@@ -1,9 +1,9 @@
 using Gantry.Backup;
 using Gantry.Manager.Features.Cluster.NodeOperations;
-using Gantry.Store;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
 using Gantry.Model.NodeOperations;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups;
 

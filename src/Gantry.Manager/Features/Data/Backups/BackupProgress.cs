@@ -1,9 +1,9 @@
 using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Manager.Features.Cluster.NodeOperations;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups;
 

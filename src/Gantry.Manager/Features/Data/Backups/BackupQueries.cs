@@ -1,8 +1,8 @@
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Backups;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups;
 

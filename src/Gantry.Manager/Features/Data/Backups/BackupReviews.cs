@@ -1,7 +1,7 @@
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups;
 

@@ -3,10 +3,10 @@ using Gantry.Client.Routes;
 using Gantry.Host.Restic;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Data.Backups.Repositories;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Data.Backups;

@@ -2,9 +2,9 @@ using System.Text.Json;
 using Gantry.Backup;
 using Gantry.Backup.Storage;
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups;
 

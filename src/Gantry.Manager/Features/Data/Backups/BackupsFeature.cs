@@ -1,8 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
+using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.Features.Data.Backups.Drills;
 using Gantry.Manager.Features.Data.Backups.Repositories;
 using Gantry.Manager.Features.Data.Backups.Restores;
-using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
 using Microsoft.Extensions.DependencyInjection;

@@ -2,8 +2,8 @@ using Gantry.Backup;
 using Gantry.Backup.Archive;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Manager.Transport;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups;
 

@@ -2,12 +2,12 @@ using Gantry.Backup;
 using Gantry.Backup.Archive;
 using Gantry.Backup.Storage;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.Features.Data.Backups.Repositories;
 using Gantry.Manager.Features.Delivery.Images;
-using Gantry.Manager.Features.Cluster.NodeOperations;
-using Gantry.Store;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.ProjectFiles;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Data.Backups;

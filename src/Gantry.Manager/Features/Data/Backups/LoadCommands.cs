@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using Gantry.Store;
 using Gantry.Model.Backups;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups;
 

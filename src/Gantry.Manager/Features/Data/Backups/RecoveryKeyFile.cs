@@ -2,8 +2,8 @@ using System.Text;
 using Gantry.Backup;
 using Gantry.Backup.Archive;
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Model.Backups;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups;
 

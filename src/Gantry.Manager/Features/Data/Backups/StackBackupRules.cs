@@ -1,6 +1,6 @@
 using Gantry.Manager.Features.Cluster.NodeOperations;
-using Gantry.Store;
 using Gantry.Model.NodeOperations;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups;
 

@@ -1,13 +1,13 @@
 using Gantry.Backup;
-using Gantry.Manager.Features.Data.Backups.Repositories;
 using Gantry.Manager.Features.Cluster.NodeOperations;
+using Gantry.Manager.Features.Data.Backups.Repositories;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Threading;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Data.Backups;

@@ -3,12 +3,12 @@ using Gantry.Backup;
 using Gantry.Backup.Storage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
 using Gantry.Model.Jobs;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups;
 

@@ -1,8 +1,8 @@
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Backups;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups;
 

@@ -1,9 +1,8 @@
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Volumes;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Data.ProjectFiles;

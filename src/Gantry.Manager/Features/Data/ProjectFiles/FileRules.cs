@@ -1,11 +1,10 @@
 using System.Text.Json;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
-using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.ProjectFiles;
 

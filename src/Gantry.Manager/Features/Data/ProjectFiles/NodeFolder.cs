@@ -1,6 +1,6 @@
-using Gantry.Store;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.ProjectFiles;
 

@@ -1,10 +1,10 @@
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Nodes;
 using Gantry.Model.ProjectFiles;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.ProjectFiles;
 

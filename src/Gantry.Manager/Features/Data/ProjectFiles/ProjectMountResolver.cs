@@ -1,10 +1,10 @@
-using Gantry.Orchestration.Dangers;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Dangers;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.ProjectFiles;
 

@@ -1,8 +1,8 @@
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Leadership;
+using Gantry.Model.ProjectFiles;
 using Gantry.Orchestration.Volumes;
 using Gantry.Store;
-using Gantry.Model.ProjectFiles;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Data.ProjectFiles;

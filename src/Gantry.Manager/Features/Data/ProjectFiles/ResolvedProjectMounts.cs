@@ -1,8 +1,8 @@
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Dangers;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Dangers;
 
 namespace Gantry.Manager.Features.Data.ProjectFiles;
 

@@ -1,9 +1,9 @@
 using Gantry.Manager.BlobStorage;
-using Gantry.Orchestration.Volumes;
 using Gantry.Manager.Transport;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Volumes;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Data.ProjectFiles;

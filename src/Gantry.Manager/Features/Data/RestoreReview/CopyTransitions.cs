@@ -1,8 +1,7 @@
 using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Access.Users;
 using Gantry.Manager.Features.Data.Backups;
 using Gantry.Manager.Features.Data.Backups.Repositories;
-using Gantry.Manager.Features.Access.Users;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
@@ -14,6 +13,7 @@ using Gantry.Model.Provisioning;
 using Gantry.Model.Settings;
 using Gantry.Model.Sources;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.RestoreReview;
 

@@ -4,7 +4,6 @@ using Gantry.Manager.Features.Data.Backups.Restores;
 using Gantry.Manager.Features.Data.Volumes;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
@@ -13,6 +12,7 @@ using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 using Gantry.Wire;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,4 @@
 using Gantry.Manager.Features.Data.Volumes;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Backups;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
@@ -8,6 +6,8 @@ using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.RestoreReview;
 

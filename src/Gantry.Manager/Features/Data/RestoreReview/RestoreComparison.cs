@@ -1,6 +1,5 @@
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
@@ -8,6 +7,7 @@ using Gantry.Model.ProjectFiles;
 using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.RestoreReview;
 

@@ -1,7 +1,6 @@
 using Gantry.Manager.Changes;
-using Gantry.Manager.Features.Data.Backups;
 using Gantry.Manager.Features.Access.Users;
-using Gantry.Store;
+using Gantry.Manager.Features.Data.Backups;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
@@ -11,6 +10,7 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.RestoreReview;
 

@@ -1,10 +1,10 @@
 using System.Text.Json;
 using Gantry.Manager.Features.Data.Backups;
 using Gantry.Manager.Features.Data.Backups.Repositories;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.RestoreReview;
 

@@ -1,6 +1,6 @@
+using Gantry.Model.Volumes;
 using Gantry.Orchestration.Volumes;
 using Gantry.Store;
-using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.Data.RestoreReview;
 

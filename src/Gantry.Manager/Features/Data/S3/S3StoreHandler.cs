@@ -1,14 +1,14 @@
 using System.Security.Cryptography;
 using Gantry.Backup;
 using Gantry.Backup.Storage;
+using Gantry.Manager.Features.Apps.Stacks;
 using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.Features.Cluster.Provisioning;
-using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.S3;
 

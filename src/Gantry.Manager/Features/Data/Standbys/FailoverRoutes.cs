@@ -1,20 +1,20 @@
 using System.Globalization;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.Features.Data.Backups;
 using Gantry.Manager.Features.Data.Backups.Repositories;
 using Gantry.Manager.Features.Data.Backups.Restores;
-using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.NodeCalls;
-using Gantry.Orchestration.Planning;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Planning;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Data.Standbys;

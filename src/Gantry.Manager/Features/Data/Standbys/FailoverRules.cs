@@ -1,11 +1,11 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Data.Volumes;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Backups;
 using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Standbys;
 

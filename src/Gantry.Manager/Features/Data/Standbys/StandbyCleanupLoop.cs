@@ -1,11 +1,11 @@
 using Gantry.Manager.Features.Data.VolumeMoves;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.NodeCalls;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Wire;
 using Microsoft.Extensions.Logging;
 

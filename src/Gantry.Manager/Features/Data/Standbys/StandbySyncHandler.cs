@@ -1,11 +1,8 @@
-using Gantry.Manager.Features.Data.Backups;
 using Gantry.Manager.Features.Cluster.NodeOperations;
+using Gantry.Manager.Features.Data.Backups;
 using Gantry.Manager.Features.Data.VolumeMoves;
 using Gantry.Manager.Features.Data.Volumes;
 using Gantry.Manager.NodeCalls;
-using Gantry.Orchestration.Planning;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -14,6 +11,9 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Planning;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Data.Standbys;

@@ -1,5 +1,5 @@
-using Gantry.Manager.Features.Data.Backups;
 using Gantry.Manager.Features.Cluster.NodeOperations;
+using Gantry.Manager.Features.Data.Backups;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,10 +1,10 @@
 using Gantry.Manager.NodeCalls;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Data.VolumeMoves;

@@ -1,11 +1,11 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Data.VolumeMoves;

@@ -1,10 +1,10 @@
 using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.Leadership;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Data.VolumeMoves;

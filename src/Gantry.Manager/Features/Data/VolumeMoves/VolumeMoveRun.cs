@@ -1,13 +1,13 @@
 using Gantry.Host.Processes;
 using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.NodeCalls;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Backups;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Data.VolumeMoves;

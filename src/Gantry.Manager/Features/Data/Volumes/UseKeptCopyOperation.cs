@@ -1,12 +1,12 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Data.Volumes;

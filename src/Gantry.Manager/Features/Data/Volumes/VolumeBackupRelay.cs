@@ -1,6 +1,5 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -8,6 +7,7 @@ using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 using Gantry.Wire;
 using Microsoft.AspNetCore.Http;
 

@@ -1,10 +1,6 @@
 using System.Globalization;
 using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
-using Gantry.Orchestration.Dangers;
-using Gantry.Orchestration.Schedule.Filters;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
@@ -13,6 +9,10 @@ using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Dangers;
+using Gantry.Orchestration.Schedule.Filters;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Data.Volumes;

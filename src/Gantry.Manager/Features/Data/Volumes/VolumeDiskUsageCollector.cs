@@ -1,7 +1,7 @@
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Data.Volumes;

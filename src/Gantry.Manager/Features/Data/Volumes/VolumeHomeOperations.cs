@@ -1,13 +1,13 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.Features.Data.VolumeMoves;
-using Gantry.Orchestration.Planning;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Planning;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Volumes;
 

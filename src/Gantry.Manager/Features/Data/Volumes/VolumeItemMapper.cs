@@ -1,14 +1,14 @@
-using Gantry.Orchestration.Planning;
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Planning;
+using Gantry.Orchestration.Planning.Conditions;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Volumes;
 

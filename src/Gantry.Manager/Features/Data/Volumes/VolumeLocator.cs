@@ -1,11 +1,11 @@
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Volumes;
 

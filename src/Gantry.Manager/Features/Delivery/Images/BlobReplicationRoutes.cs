@@ -1,10 +1,10 @@
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 using Gantry.Wire;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

@@ -3,11 +3,11 @@ using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Delivery.RegistryLogins;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.Images;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Delivery.Images;

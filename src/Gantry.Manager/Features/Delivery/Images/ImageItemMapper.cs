@@ -1,9 +1,9 @@
 using Gantry.Manager.BlobStorage;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Images;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Images;
 

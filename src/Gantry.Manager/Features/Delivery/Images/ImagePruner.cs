@@ -1,8 +1,8 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Delivery.Images;

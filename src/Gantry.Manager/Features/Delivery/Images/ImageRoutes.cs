@@ -1,10 +1,10 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Images;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Delivery.Images;

@@ -1,11 +1,11 @@
 using System.Net.WebSockets;
 using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
 using Gantry.Model.Images;
 using Gantry.Model.Nodes;
+using Gantry.Store;
 using Gantry.Wire;
 using Microsoft.AspNetCore.Http;
 

@@ -1,11 +1,11 @@
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Images;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Delivery.Images;

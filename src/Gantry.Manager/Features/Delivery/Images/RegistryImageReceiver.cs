@@ -1,8 +1,8 @@
 using Gantry.Manager.BlobStorage;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Images;
 using Gantry.Model.Nodes;
+using Gantry.Store;
 using Gantry.Wire;
 using Gantry.Wire.Images;
 

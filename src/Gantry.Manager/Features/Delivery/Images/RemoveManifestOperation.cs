@@ -1,10 +1,10 @@
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Images;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Images;
 

@@ -1,7 +1,7 @@
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Features.Delivery.Images;
-using Gantry.Store;
 using Gantry.Manager.Transport;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

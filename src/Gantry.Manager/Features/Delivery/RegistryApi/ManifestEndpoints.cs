@@ -1,9 +1,9 @@
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Delivery.Images;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Images;
+using Gantry.Store;
 using Gantry.Wire.Images;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

@@ -1,7 +1,7 @@
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Model.Registries;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Delivery.RegistryLogins;

@@ -7,8 +7,5 @@ namespace Gantry.Manager.Features.Delivery.RegistryLogins;
 internal static class RegistryLoginsFeature
 {
     public static IServiceCollection AddRegistries(this IServiceCollection services) =>
-        services
-            .AddSingleton<EncryptedRegistryLoginWriter>()
-            
-            .AddSingleton<IApiRoutes, RegistryLoginRoutes>();
+        services.AddSingleton<EncryptedRegistryLoginWriter>().AddSingleton<IApiRoutes, RegistryLoginRoutes>();
 }

@@ -1,15 +1,15 @@
 using Gantry.Compose.Projects;
 using Gantry.Manager.Changes;
-using Gantry.Manager.Features.Delivery.Images;
+using Gantry.Manager.Features.Apps.Stacks;
 using Gantry.Manager.Features.Data.ProjectFiles;
+using Gantry.Manager.Features.Delivery.Images;
 using Gantry.Manager.Features.Delivery.Sources.Builds;
 using Gantry.Manager.Features.Delivery.Sources.Previews;
-using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Sources;
 

@@ -1,13 +1,13 @@
 using System.Collections.ObjectModel;
 using Gantry.Manager.Changes;
-using Gantry.Manager.Features.Delivery.Images;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Store;
+using Gantry.Manager.Features.Delivery.Images;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Planning.Conditions;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Sources;
 

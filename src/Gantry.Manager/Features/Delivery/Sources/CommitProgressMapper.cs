@@ -1,8 +1,8 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Apps.Deployments;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Sources;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Sources;
 

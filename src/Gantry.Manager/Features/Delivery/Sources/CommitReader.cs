@@ -2,12 +2,12 @@ using System.Text.Json;
 using Gantry.Compose.Projects;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Delivery.Sources.Builds;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Store;
+using Gantry.Manager.Features.Delivery.Sources.Builds;
 using Gantry.Model.Api;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Sources;
 

@@ -1,11 +1,11 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Leadership;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Sources;
 using Gantry.Model.Threading;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Delivery.Sources;

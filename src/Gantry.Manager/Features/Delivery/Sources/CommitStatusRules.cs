@@ -1,8 +1,8 @@
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Jobs;
 using Gantry.Model.Sources;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Sources;
 

@@ -1,11 +1,11 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Orchestration.Dangers;
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Dangers;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Sources;
 

@@ -1,14 +1,14 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Delivery.Images;
 using Gantry.Manager.Features.Apps.Stacks;
+using Gantry.Manager.Features.Delivery.Images;
 using Gantry.Manager.Leadership;
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Planning.Conditions;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Delivery.Sources;

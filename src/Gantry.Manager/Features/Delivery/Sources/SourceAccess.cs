@@ -1,9 +1,9 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Access.Users;
-using Gantry.Store;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Sources;
 

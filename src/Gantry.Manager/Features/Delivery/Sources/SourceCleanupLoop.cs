@@ -1,12 +1,11 @@
 using Gantry.Manager.Changes;
-using Gantry.Manager.Features.Delivery.Images;
+using Gantry.Manager.Features.Apps.Stacks;
 using Gantry.Manager.Features.Cluster.NodeOperations;
+using Gantry.Manager.Features.Delivery.Images;
 using Gantry.Manager.Features.Delivery.Sources.Builds;
 using Gantry.Manager.Features.Delivery.Sources.Previews;
-using Gantry.Manager.Features.Apps.Stacks;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Images;
@@ -15,6 +14,7 @@ using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
+using Gantry.Store;
 using Gantry.Wire;
 using Microsoft.Extensions.Logging;
 

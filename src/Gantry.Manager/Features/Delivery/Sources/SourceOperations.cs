@@ -2,15 +2,15 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Delivery.Sources.Previews;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Store;
+using Gantry.Manager.Features.Delivery.Sources.Previews;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
+using Gantry.Orchestration.Planning.Conditions;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Sources;
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Leadership;
-using Gantry.Store;
 using Gantry.Model.Sources;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Delivery.Sources;

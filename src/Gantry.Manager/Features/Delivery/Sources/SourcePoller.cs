@@ -1,14 +1,14 @@
 using Gantry.Manager.Changes;
+using Gantry.Manager.Features.Apps.Stacks;
 using Gantry.Manager.Features.Delivery.Images;
 using Gantry.Manager.Features.Delivery.Sources.Previews;
-using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Sources;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Sources;
 

@@ -1,12 +1,12 @@
-using Gantry.Manager.Features.Delivery.Sources.Builds;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Store;
+using Gantry.Manager.Features.Delivery.Sources.Builds;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Planning.Conditions;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Sources;
 

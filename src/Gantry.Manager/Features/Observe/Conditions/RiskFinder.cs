@@ -1,7 +1,7 @@
 using Gantry.Manager.Features.Data.Backups;
-using Gantry.Store;
 using Gantry.Model.Conditions;
 using Gantry.Model.Notifications;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Observe.Conditions;
 

@@ -1,6 +1,6 @@
 using System.IO.Compression;
-using Gantry.Store;
 using Gantry.Model.Events;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Observe.Events;

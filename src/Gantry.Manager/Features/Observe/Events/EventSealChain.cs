@@ -1,5 +1,5 @@
-using Gantry.Store;
 using Gantry.Model.Events;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Observe.Events;
 

@@ -3,8 +3,8 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Gantry.Manager.Crypto;
-using Gantry.Store;
 using Gantry.Model.Events;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Observe.Events;
 

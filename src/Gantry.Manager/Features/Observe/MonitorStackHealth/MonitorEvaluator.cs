@@ -1,7 +1,7 @@
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Planning.Conditions;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Observe.MonitorStackHealth;
 

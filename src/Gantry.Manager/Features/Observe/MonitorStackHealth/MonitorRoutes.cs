@@ -3,10 +3,10 @@ using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Observe.MonitorStackHealth;

@@ -1,8 +1,4 @@
 using System.Globalization;
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Orchestration.Planning.Explaining;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
@@ -11,7 +7,11 @@ using Gantry.Model.Notifications;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Planning.Conditions;
+using Gantry.Orchestration.Planning.Explaining;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Observe.Notifications;
 

@@ -1,8 +1,8 @@
 using Gantry.Manager.Features.Observe.Conditions;
 using Gantry.Manager.Leadership;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Notifications;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Observe.Notifications;

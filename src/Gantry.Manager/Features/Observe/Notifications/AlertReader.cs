@@ -1,9 +1,9 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Observe.Conditions;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Notifications;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Observe.Notifications;
 

@@ -1,14 +1,7 @@
 using System.Net.Mail;
-using System.Security.Cryptography;
-using System.Text.Json;
 using Gantry.Manager.Changes;
-using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Store;
-using Gantry.Manager.Transport;
 using Gantry.Model.Api;
-using Gantry.Model.Events;
-using Gantry.Model.Ids;
 using Gantry.Model.Notifications;
 
 namespace Gantry.Manager.Features.Observe.Notifications;
@@ -16,8 +9,9 @@ namespace Gantry.Manager.Features.Observe.Notifications;
 /// <summary>Checks the request for a notification channel. Pure.</summary>
 internal static class ChannelValidator
 {
-/// <returns>Null if it is valid.</returns>
-public static string? Validate(string name, AddChannelRequest request) => ValidateNames(name, request) ?? ValidateUrl(request) ?? ValidateMail(request);
+    /// <returns>Null if it is valid.</returns>
+    public static string? Validate(string name, AddChannelRequest request) =>
+        ValidateNames(name, request) ?? ValidateUrl(request) ?? ValidateMail(request);
 
     private static string? ValidateNames(string name, AddChannelRequest request)
     {
@@ -58,5 +52,4 @@ public static string? Validate(string name, AddChannelRequest request) => Valida
             .Select(address => $"'{address}' is not a mail address.")
             .FirstOrDefault();
     }
-
 }

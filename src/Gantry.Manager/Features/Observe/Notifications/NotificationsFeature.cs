@@ -9,7 +9,6 @@ internal static class NotificationsFeature
 {
     public static IServiceCollection AddNotifications(this IServiceCollection services) =>
         services
-            
             .AddSingleton<AlertLoop>()
             .AddSingleton<AlertReader>()
             .AddSingleton<LeaderLoop>(provider => provider.GetRequiredService<AlertLoop>())

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using Gantry.Store;
 using Gantry.Model.Api;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Observe.Status;
 

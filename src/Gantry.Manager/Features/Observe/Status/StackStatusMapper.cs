@@ -1,15 +1,14 @@
-using Gantry.Manager.Features.Data.Backups;
 using Gantry.Manager.Features.Apps.Services;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
+using Gantry.Manager.Features.Data.Backups;
 using Gantry.Model.Api;
 using Gantry.Model.Certificates;
 using Gantry.Model.Conditions;
 using Gantry.Model.Ingress;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
-using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Observe.Status;
 

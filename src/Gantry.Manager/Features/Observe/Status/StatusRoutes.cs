@@ -1,18 +1,18 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Data.Backups;
-using Gantry.Manager.Features.Observe.Conditions;
 using Gantry.Manager.Features.Data.Volumes;
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
+using Gantry.Manager.Features.Observe.Conditions;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Stacks;
 using Gantry.Model.Users;
+using Gantry.Orchestration.Planning.Conditions;
 using Gantry.Orchestration.Queries;
 using Gantry.Orchestration.Usage;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Observe.Status;

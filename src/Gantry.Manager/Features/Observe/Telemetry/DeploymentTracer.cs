@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using Gantry.Store;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Observe.Telemetry;
 

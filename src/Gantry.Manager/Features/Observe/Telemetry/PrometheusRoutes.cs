@@ -1,9 +1,9 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Cluster.Managers;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 

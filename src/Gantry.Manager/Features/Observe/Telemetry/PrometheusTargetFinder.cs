@@ -1,10 +1,10 @@
 using System.Globalization;
 using Gantry.Client.Routes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Networks;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Observe.Telemetry;
 

@@ -1,10 +1,10 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Observe.Telemetry;

@@ -1,6 +1,5 @@
 using Gantry.Manager.Features.Observe.Conditions;
 using Gantry.Manager.Leadership;
-using Gantry.Store;
 using Gantry.Model.Certificates;
 using Gantry.Model.Deployments;
 using Gantry.Model.Jobs;
@@ -9,6 +8,7 @@ using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Queries;
 using Gantry.Orchestration.Usage;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Observe.Telemetry;

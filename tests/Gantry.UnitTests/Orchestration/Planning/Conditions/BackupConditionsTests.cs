@@ -1,7 +1,7 @@
-using Gantry.Orchestration.Planning.Conditions;
 using Gantry.Model.Backups;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Planning.Conditions;
 using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Orchestration.Planning.Conditions;

@@ -1,5 +1,5 @@
-using Gantry.Orchestration.Planning.Conditions;
 using Gantry.Model.Nodes;
+using Gantry.Orchestration.Planning.Conditions;
 using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Orchestration.Planning.Conditions;

@@ -1,6 +1,6 @@
-using Gantry.Orchestration.Planning.Conditions;
 using Gantry.Model.Ids;
 using Gantry.Model.Users;
+using Gantry.Orchestration.Planning.Conditions;
 using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Orchestration.Planning.Conditions;

@@ -1,6 +1,6 @@
-using Gantry.Orchestration.Planning.Conditions;
 using Gantry.Model.Backups;
 using Gantry.Model.Nodes;
+using Gantry.Orchestration.Planning.Conditions;
 using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Orchestration.Planning.Conditions;

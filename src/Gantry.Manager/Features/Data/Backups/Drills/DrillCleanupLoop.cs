@@ -1,7 +1,7 @@
 using Gantry.Manager.Leadership;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.NodeOperations;
+using Gantry.Store;
 using Gantry.Wire;
 using Microsoft.Extensions.Logging;
 

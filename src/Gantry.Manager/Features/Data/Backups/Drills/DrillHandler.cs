@@ -1,15 +1,15 @@
 using Gantry.Backup;
 using Gantry.Backup.Archive;
 using Gantry.Backup.Storage;
-using Gantry.Manager.Features.Data.Backups.Repositories;
 using Gantry.Manager.Features.Cluster.NodeOperations;
+using Gantry.Manager.Features.Data.Backups.Repositories;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.Backups;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups.Drills;
 

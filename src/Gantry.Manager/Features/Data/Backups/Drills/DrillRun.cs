@@ -1,9 +1,8 @@
 using Gantry.Manager.Changes;
-using Gantry.Manager.Features.Data.Backups.Repositories;
 using Gantry.Manager.Features.Apps.Jobs;
 using Gantry.Manager.Features.Cluster.NodeOperations;
+using Gantry.Manager.Features.Data.Backups.Repositories;
 using Gantry.Manager.NodeCalls;
-using Gantry.Orchestration.Schedule.Filters;
 using Gantry.Model.Backups;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
@@ -11,6 +10,7 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Schedule.Filters;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Data.Backups.Drills;

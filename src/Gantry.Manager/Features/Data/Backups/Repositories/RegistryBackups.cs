@@ -1,9 +1,9 @@
 using Gantry.Host.Restic;
 using Gantry.Manager.BlobStorage;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Backups;
 using Gantry.Model.Services;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups.Repositories;
 

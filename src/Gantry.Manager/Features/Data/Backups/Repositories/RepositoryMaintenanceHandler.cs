@@ -2,9 +2,9 @@ using Gantry.Backup;
 using Gantry.Host.Restic;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Cluster.NodeOperations;
-using Gantry.Store;
 using Gantry.Model.Backups;
 using Gantry.Model.NodeOperations;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups.Repositories;
 

@@ -4,14 +4,14 @@ using Gantry.Backup.Archive;
 using Gantry.Backup.Storage;
 using Gantry.Host.Restic;
 using Gantry.Manager.Crypto;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Ids;
 using Gantry.Model.Settings;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Data.Backups.Repositories;

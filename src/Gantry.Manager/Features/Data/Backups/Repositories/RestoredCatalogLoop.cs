@@ -2,8 +2,8 @@ using Gantry.Backup;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Leadership;
-using Gantry.Store;
 using Gantry.Model.Settings;
+using Gantry.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Data.Backups.Repositories;

@@ -2,9 +2,8 @@ using System.Text;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Data.Backups.Repositories;
 using Gantry.Manager.Features.Cluster.NodeOperations;
-using Gantry.Store;
+using Gantry.Manager.Features.Data.Backups.Repositories;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
@@ -12,6 +11,7 @@ using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups.Restores;
 

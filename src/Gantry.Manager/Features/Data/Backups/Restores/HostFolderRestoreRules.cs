@@ -1,8 +1,8 @@
-using Gantry.Store;
 using Gantry.Model.Backups;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups.Restores;
 

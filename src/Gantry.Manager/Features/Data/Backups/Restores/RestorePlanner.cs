@@ -1,12 +1,9 @@
 using System.Text.RegularExpressions;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Data.Backups.Repositories;
 using Gantry.Manager.Features.Cluster.NodeOperations;
+using Gantry.Manager.Features.Data.Backups.Repositories;
 using Gantry.Manager.Features.Data.Volumes;
-using Gantry.Orchestration.Planning;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
@@ -15,6 +12,9 @@ using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Planning;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups.Restores;
 

@@ -1,10 +1,10 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.Features.Data.Volumes;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Data.Backups.Restores;
 

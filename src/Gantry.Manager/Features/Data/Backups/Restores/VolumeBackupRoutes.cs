@@ -1,16 +1,16 @@
 using Gantry.Backup;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
-using Gantry.Manager.Features.Data.Backups.Repositories;
 using Gantry.Manager.Features.Cluster.NodeOperations;
+using Gantry.Manager.Features.Data.Backups.Repositories;
 using Gantry.Manager.Features.Data.Volumes;
-using Gantry.Orchestration.Volumes;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Ids;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Volumes;
+using Gantry.Store;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Data.Backups.Restores;

@@ -1,6 +1,5 @@
 using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.NodeOperations;
 using Gantry.Orchestration.Usage;
 

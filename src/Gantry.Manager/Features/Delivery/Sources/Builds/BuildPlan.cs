@@ -1,14 +1,14 @@
 using Gantry.Compose.Projects;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
-using Gantry.Orchestration.Schedule.Filters;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Images;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
+using Gantry.Orchestration.Schedule.Filters;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Sources.Builds;
 

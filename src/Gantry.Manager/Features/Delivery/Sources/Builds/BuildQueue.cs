@@ -1,8 +1,8 @@
-using Gantry.Orchestration.Schedule.Filters;
-using Gantry.Store;
 using Gantry.Model.Nodes;
 using Gantry.Model.Sources;
 using Gantry.Orchestration.Queries;
+using Gantry.Orchestration.Schedule.Filters;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Sources.Builds;
 

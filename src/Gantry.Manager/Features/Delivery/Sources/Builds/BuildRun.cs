@@ -2,13 +2,13 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Apps.Jobs;
 using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Tasks;
 using Gantry.Orchestration.Usage;
+using Gantry.Store;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Delivery.Sources.Builds;

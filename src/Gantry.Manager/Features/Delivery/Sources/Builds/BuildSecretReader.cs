@@ -1,13 +1,13 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Delivery.RegistryLogins;
 using Gantry.Manager.Features.Apps.Secrets;
+using Gantry.Manager.Features.Delivery.RegistryLogins;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
 using Gantry.Model.Registries;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Sources.Builds;
 

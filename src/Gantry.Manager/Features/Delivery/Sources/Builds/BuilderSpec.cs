@@ -1,8 +1,8 @@
-using Gantry.Store;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Sources.Builds;
 

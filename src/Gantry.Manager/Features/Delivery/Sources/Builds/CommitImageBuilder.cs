@@ -2,12 +2,12 @@ using System.Text;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Delivery.Images;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Store;
+using Gantry.Manager.Features.Delivery.Images;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Sources.Builds;
 

@@ -1,11 +1,11 @@
 using System.Text.Json;
 using Gantry.Manager.Changes;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Sources.Previews;
 

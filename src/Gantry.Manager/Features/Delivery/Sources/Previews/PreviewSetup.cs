@@ -6,7 +6,6 @@ using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Apps.Ingress;
 using Gantry.Manager.Features.Apps.Secrets;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Secrets;
@@ -14,6 +13,7 @@ using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
 
 namespace Gantry.Manager.Features.Delivery.Sources.Previews;
 

@@ -1,8 +1,8 @@
 using Gantry.Manager.Features.Access.Audit;
 using Gantry.Manager.Features.Observe.Events;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
+using Gantry.Store;
 using Gantry.UnitTests.Manager.Features.Observe.Events;
 
 namespace Gantry.UnitTests.Manager.Features.Access.Audit;

@@ -17,7 +17,8 @@ public sealed class MaskedMemberTests
     public async Task Each_text_that_a_viewer_can_get_is_marked_as_masked_or_listed_as_visible()
     {
         await using var rig = await ApiRig.StartAsync();
-        var responses = ApiRoute.ListAll(rig)
+        var responses = ApiRoute
+            .ListAll(rig)
             .Where(route => route.Rule is { Access: AccessLevel.Read, Response: not null })
             .Select(route => ApiJsonContext.Default.GetTypeInfo(route.Rule.Response!)!)
             .Append(ApiJsonContext.Default.ApiProblem);
@@ -27,7 +28,11 @@ public sealed class MaskedMemberTests
             .Where(member => !member.Mask.IsDeclared && HasText(member.Mask.Type!))
             .Select(member => $"{member.Owner.Type.Name}.{member.Name}")
             .ToHashSet();
-        var listed = File.ReadLines(Path.Combine(SourceTreeTests.Root(), VisibleMembers))
+        var lines = await File.ReadAllLinesAsync(
+            Path.Combine(SourceTreeTests.Root(), VisibleMembers),
+            TestContext.Current.CancellationToken
+        );
+        var listed = lines
             .Select(line => line.Split(' '))
             .SelectMany(words => words.Skip(1).Select(member => $"{words[0]}.{member}"))
             .ToList();
@@ -47,5 +52,7 @@ public sealed class MaskedMemberTests
     }
 
     private static bool HasText(JsonTypeInfo type) =>
-        type.ElementType is null ? type.Type == typeof(string) || type.Type == typeof(byte[]) : HasText(MaskRules.GetElement(type)!);
+        type.ElementType is null
+            ? type.Type == typeof(string) || type.Type == typeof(byte[])
+            : HasText(MaskRules.GetElement(type)!);
 }

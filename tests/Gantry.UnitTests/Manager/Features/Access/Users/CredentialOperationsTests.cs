@@ -3,14 +3,14 @@ using System.Text;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Access.Users;
-using Gantry.Store;
-using Gantry.Store.Memory;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Sources;
 using Gantry.Model.Users;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

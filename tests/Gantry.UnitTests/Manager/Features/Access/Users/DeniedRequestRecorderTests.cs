@@ -1,8 +1,8 @@
 using System.Globalization;
 using Gantry.Manager.Features.Access.Users;
+using Gantry.Model.Events;
 using Gantry.Store;
 using Gantry.Store.Memory;
-using Gantry.Model.Events;
 using Gantry.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

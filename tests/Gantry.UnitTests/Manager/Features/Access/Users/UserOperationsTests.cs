@@ -1,7 +1,5 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Access.Users;
-using Gantry.Store;
-using Gantry.Store.Memory;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
@@ -9,6 +7,8 @@ using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Sources;
 using Gantry.Model.Users;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,12 +1,12 @@
 using System.Net;
 using Gantry.Client.Routes;
 using Gantry.Manager.Features.Apps.Autoscaling;
-using Gantry.Store;
 using Gantry.Model.Ingress;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 using Gantry.UnitTests.Manager.Transport;
 using Gantry.Wire;
 using Microsoft.Extensions.DependencyInjection;

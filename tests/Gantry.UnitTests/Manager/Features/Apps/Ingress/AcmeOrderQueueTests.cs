@@ -1,6 +1,6 @@
 using Gantry.Manager.Features.Apps.Ingress;
-using Gantry.Store;
 using Gantry.Model.Certificates;
+using Gantry.Store;
 using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 
 namespace Gantry.UnitTests.Manager.Features.Apps.Ingress;

@@ -1,9 +1,9 @@
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Apps.Ingress;
-using Gantry.Store;
 using Gantry.Model.Certificates;
 using Gantry.Model.Ingress;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 
 namespace Gantry.UnitTests.Manager.Features.Apps.Ingress;

@@ -1,5 +1,4 @@
 using Gantry.Manager.Features.Apps.Requests;
-using Gantry.Store;
 using Gantry.Model.Ingress;
 using Gantry.Model.Services;
 using Gantry.Orchestration.Usage;

@@ -1,10 +1,10 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Apps.Services;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Store;
 using Gantry.UnitTests.Manager.Changes;
 
 namespace Gantry.UnitTests.Manager.Features.Apps.Services;

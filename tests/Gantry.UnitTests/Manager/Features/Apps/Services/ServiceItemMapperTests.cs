@@ -2,10 +2,10 @@ using Gantry.Manager.Features.Apps.Jobs;
 using Gantry.Manager.Features.Apps.Services;
 using Gantry.Manager.Features.Apps.Stacks;
 using Gantry.Manager.Features.Apps.Tasks;
-using Gantry.Store;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 
 namespace Gantry.UnitTests.Manager.Features.Apps.Services;

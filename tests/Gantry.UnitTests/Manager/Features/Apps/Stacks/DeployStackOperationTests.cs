@@ -1,13 +1,13 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Apps.Services;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Orchestration.Planning;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
+using Gantry.Orchestration.Planning;
 using Gantry.UnitTests.Manager.Changes;
 
 namespace Gantry.UnitTests.Manager.Features.Apps.Stacks;

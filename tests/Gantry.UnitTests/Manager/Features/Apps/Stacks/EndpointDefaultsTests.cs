@@ -1,6 +1,6 @@
 using System.Net;
-using Gantry.Orchestration.Planning.Conditions;
 using Gantry.Model.Services;
+using Gantry.Orchestration.Planning.Conditions;
 using Gantry.UnitTests.Manager.Transport;
 
 namespace Gantry.UnitTests.Manager.Features.Apps.Stacks;

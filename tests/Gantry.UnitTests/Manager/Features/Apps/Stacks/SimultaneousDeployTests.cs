@@ -1,6 +1,5 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Apps.Stacks;
-using Gantry.Store;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Ingress;
@@ -8,6 +7,7 @@ using Gantry.Model.Networks;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 using Gantry.UnitTests.Manager.Changes;
 
 namespace Gantry.UnitTests.Manager.Features.Apps.Stacks;

@@ -1,9 +1,9 @@
 using Gantry.Client.Routes;
 using Gantry.Manager.Features.Apps.Tasks;
-using Gantry.Store;
 using Gantry.Model.Ids;
 using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
+using Gantry.Store;
 using Gantry.UnitTests.Manager.Transport;
 using SampleObjects = Gantry.UnitTests.Store.SampleObjects;
 

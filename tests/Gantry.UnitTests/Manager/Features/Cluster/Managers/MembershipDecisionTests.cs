@@ -1,9 +1,9 @@
 using Gantry.Manager.Features.Cluster.Managers;
-using Gantry.Store;
-using Gantry.Store.Etcd;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Orchestration.Queries;
+using Gantry.Store;
+using Gantry.Store.Etcd;
 
 namespace Gantry.UnitTests.Manager.Features.Cluster.Managers;
 

@@ -2,15 +2,15 @@ using System.Net;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.Features.Data.Backups;
 using Gantry.Manager.Features.Cluster.Upgrades;
-using Gantry.Store;
+using Gantry.Manager.Features.Data.Backups;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Upgrades;
+using Gantry.Store;
 using Gantry.Testing;
 using Gantry.UnitTests.Manager.Transport;
 

@@ -1,15 +1,15 @@
 using Gantry.Manager.Changes;
+using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.Features.Data.Backups;
 using Gantry.Manager.Features.Data.Backups.Restores;
-using Gantry.Manager.Features.Cluster.NodeOperations;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
-using Gantry.UnitTests.Store;
 using Gantry.UnitTests.Manager.Transport;
+using Gantry.UnitTests.Store;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.UnitTests.Manager.Features.Data.Backups;

@@ -1,6 +1,5 @@
 using Gantry.Manager.Features.Data.Backups;
 using Gantry.Manager.Features.Data.RestoreReview;
-using Gantry.Store;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
 using Gantry.Model.Jobs;
@@ -8,6 +7,7 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
 using Gantry.Model.Sources;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Manager.Features.Data.RestoreReview;

@@ -1,6 +1,5 @@
 using Gantry.Manager.Features.Data.Backups;
 using Gantry.Manager.Features.Data.RestoreReview;
-using Gantry.Store;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
@@ -10,6 +9,7 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 using Gantry.UnitTests.Manager.Transport;
 
 namespace Gantry.UnitTests.Manager.Features.Data.RestoreReview;

@@ -1,4 +1,3 @@
-using Gantry.Store;
 using Gantry.Model.Backups;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
@@ -6,6 +5,7 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
+using Gantry.Store;
 using Gantry.UnitTests.Manager.Changes;
 
 namespace Gantry.UnitTests.Manager.Features.Data.Standbys;

@@ -1,14 +1,14 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Data.Volumes;
 using Gantry.Manager.NodeCalls;
-using Gantry.Store;
-using Gantry.Store.Memory;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
 using Gantry.Orchestration.Queries;
-using Gantry.UnitTests.Store;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.UnitTests.Manager.Transport;
+using Gantry.UnitTests.Store;
 using Gantry.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 

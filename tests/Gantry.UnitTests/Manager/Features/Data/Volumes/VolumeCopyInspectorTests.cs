@@ -1,13 +1,13 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Data.Volumes;
-using Gantry.Store;
-using Gantry.Store.Memory;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Store;
+using Gantry.Store.Memory;
 using Gantry.Testing;
-using Gantry.UnitTests.Store;
 using Gantry.UnitTests.Manager.Transport;
+using Gantry.UnitTests.Store;
 using Gantry.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 

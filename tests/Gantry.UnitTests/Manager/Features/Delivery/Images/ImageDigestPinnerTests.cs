@@ -1,7 +1,7 @@
 using Gantry.Manager.Changes;
-using Gantry.Manager.Features.Delivery.Images;
 using Gantry.Manager.Features.Apps.Services;
 using Gantry.Manager.Features.Apps.Stacks;
+using Gantry.Manager.Features.Delivery.Images;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Services;

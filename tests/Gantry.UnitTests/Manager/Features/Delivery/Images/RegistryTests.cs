@@ -7,7 +7,6 @@ using System.Text.Json.Nodes;
 using Gantry.Cli.Output;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Features.Data.RestoreReview;
-using Gantry.Store;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Images;

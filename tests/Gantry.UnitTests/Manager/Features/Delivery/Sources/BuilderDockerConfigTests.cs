@@ -4,8 +4,8 @@ using Gantry.Manager.Features.Delivery.Sources.Builds;
 using Gantry.Model.Stacks;
 using Gantry.Testing;
 using Gantry.UnitTests.Manager.Changes;
-using Gantry.UnitTests.Store;
 using Gantry.UnitTests.Manager.Transport;
+using Gantry.UnitTests.Store;
 using Gantry.Wire;
 
 namespace Gantry.UnitTests.Manager.Features.Delivery.Sources;

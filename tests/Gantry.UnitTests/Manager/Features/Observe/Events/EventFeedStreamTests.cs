@@ -2,9 +2,9 @@ using System.IO.Pipelines;
 using System.Net.ServerSentEvents;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Observe.Events;
+using Gantry.Model.Events;
 using Gantry.Store;
 using Gantry.Store.Memory;
-using Gantry.Model.Events;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,11 +1,11 @@
 using System.Text;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Observe.Events;
-using Gantry.Store;
-using Gantry.Store.Sqlite;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
+using Gantry.Store;
+using Gantry.Store.Sqlite;
 using Gantry.Testing;
 using Gantry.UnitTests.Store;
 using Gantry.Wire;
@@ -81,9 +81,7 @@ internal sealed class EventRig : IDisposable
         );
         EventBatchRowMapper.Insert(
             insert,
-            EventBatchRow.FromBatch(
-                new EventBatch(revision, [new ClusterEvent(State.SampleObjects.Time, "test", message)])
-            )
+            EventBatchRow.FromBatch(new EventBatch(revision, [new ClusterEvent(SampleObjects.Time, "test", message)]))
         );
     }
 

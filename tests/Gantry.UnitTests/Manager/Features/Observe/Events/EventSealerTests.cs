@@ -1,8 +1,9 @@
 using System.Globalization;
 using Gantry.Manager.Features.Observe.Events;
+using Gantry.Model.Events;
 using Gantry.Store;
 using Gantry.Store.Sqlite;
-using Gantry.Model.Events;
+using Gantry.UnitTests.Store;
 
 namespace Gantry.UnitTests.Manager.Features.Observe.Events;
 
@@ -50,10 +51,7 @@ public sealed class EventSealerTests : IDisposable
         await _rig.RunAsync(async store =>
         {
             await _rig.HappenAsync(store, "1");
-            await store.UpdateAsync(
-                tx => tx.Put(State.SampleObjects.Stack("shop")),
-                TestContext.Current.CancellationToken
-            );
+            await store.UpdateAsync(tx => tx.Put(SampleObjects.Stack("shop")), TestContext.Current.CancellationToken);
             await _rig.HappenAsync(store, "2");
         });
 
@@ -176,7 +174,7 @@ public sealed class EventSealerTests : IDisposable
     public void The_oldest_seals_expire_at_the_event_limit_and_a_tampered_count_is_ignored()
     {
         var signer = _rig.Key();
-        var now = State.SampleObjects.Time;
+        var now = SampleObjects.Time;
         var seals = Enumerable
             .Range(0, 5)
             .Select(n =>

@@ -1,8 +1,6 @@
 using System.Net;
 using Gantry.Client.Routes;
 using Gantry.Manager.Features.Observe.Notifications;
-using Gantry.Orchestration.Planning.Conditions;
-using Gantry.Store;
 using Gantry.Model.Backups;
 using Gantry.Model.Certificates;
 using Gantry.Model.Conditions;
@@ -14,6 +12,8 @@ using Gantry.Model.Notifications;
 using Gantry.Model.Provisioning;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Orchestration.Planning.Conditions;
+using Gantry.Store;
 using Gantry.UnitTests.Manager.Transport;
 
 namespace Gantry.UnitTests.Manager.Features.Observe.Notifications;
