@@ -20,8 +20,43 @@ public sealed class GettingStartedTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task A_project_gets_a_server_a_domain_a_secret_and_CI_and_leaves_its_data_when_the_server_is_uninstalled()
+    private static string? Packages => Environment.GetEnvironmentVariable("GANTRY_PACKAGES");
+
+    /// <summary>Each installs into <c>$0/usr</c>. Without packages, the test runs once, with the program as it is.</summary>
+    public static TheoryData<string?> Installations =>
+        Packages is null
+            ? [(string?)null]
+            : ["GANTRY_PREFIX=$0/usr sh $1/install.sh file://$2", "dpkg-deb --extract $2/gantry_*.deb $0"];
+
+    [Theory]
+    [MemberData(nameof(Installations))]
+    public async Task A_project_gets_a_server_a_domain_a_secret_and_CI_and_leaves_its_data_when_the_server_is_uninstalled(
+        string? installation
+    )
+    {
+        using var prefix = new WorkFolder("installed");
+        if (installation is not null)
+            await HostTool.RunAsync(
+                Ct,
+                "sh",
+                "-ec",
+                installation,
+                prefix.FullPath,
+                Path.GetDirectoryName(Guide.GetFolder())!,
+                Packages!
+            );
+
+        await GantryBinary.UseAsync(
+            installation is null ? GantryBinary.Path : prefix.GetPath("usr/bin/gantry"),
+            async () =>
+            {
+                await FollowTutorialAsync();
+                return true;
+            }
+        );
+    }
+
+    private static async Task FollowTutorialAsync()
     {
         await using var lab = await Lab.StartAsync(1, Ct);
         var machine = lab.Machines[0];

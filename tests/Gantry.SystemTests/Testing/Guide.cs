@@ -20,6 +20,8 @@ internal static class Guide
 
     public static string ReadScript(string file, string heading) => string.Join('\n', ReadBlocks(file, heading, "sh"));
 
-    private static string GetFolder([CallerFilePath] string here = "") =>
+    public static string GetFolder() => FindFolder();
+
+    private static string FindFolder([CallerFilePath] string here = "") =>
         Path.GetFullPath(Path.Combine(here, "..", "..", "..", "..", "docs"));
 }
