@@ -39,7 +39,7 @@ public sealed class AcrossLeadersTests
         await browser.RowAsync("m3", "leader");
         await cluster.WaitForManagersAsync(m2, 3);
         Assert.Empty(await browser.InspectAsync("three-managers"));
-        await browser.OpenAsync("stacks");
+        await browser.OpenAsync("");
         await m3.Process.KillAsync(Ct);
 
         // Only m2 reaches this ACME server.

@@ -2,6 +2,7 @@ using Gantry.Cli.Output;
 using Gantry.Host.Files;
 using Gantry.SystemTests.Labs;
 using Gantry.SystemTests.Testing;
+using Gantry.Testing.Docker;
 
 namespace Gantry.SystemTests.Setup;
 

@@ -113,6 +113,10 @@ internal sealed class ScriptedServer : IAsyncDisposable
 
     private Func<ReceivedRequest, Stream, CancellationToken, Task> AnswerTo(string call)
     {
+        // Each deploy begins with this call. Unless a test scripts it, the stack is new.
+        if (call.EndsWith("/inputs?trees=true", StringComparison.Ordinal) && !_answers.ContainsKey(call))
+            Json(call, """{"variables":{},"builds":[],"architectures":[]}""");
+
         if (!_answers.TryGetValue(call, out var queue))
         {
             var body =

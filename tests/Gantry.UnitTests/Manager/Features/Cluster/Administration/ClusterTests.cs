@@ -52,7 +52,7 @@ public sealed class ClusterTests
         );
         using var events = await rig.SendAsync(EventApi.List);
         Assert.Contains(
-            " changed the cluster settings: address pool 172.20.0.0/14.",
+            " changed the cluster settings: address pool 172.20.0.0/14, room for 16 nodes.",
             await events.Content.ReadAsStringAsync(Ct),
             StringComparison.Ordinal
         );
@@ -76,7 +76,7 @@ public sealed class ClusterTests
         );
         using var events = await rig.SendAsync(EventApi.List);
         Assert.Contains(
-            " changed the cluster settings: node certificate lifetime 12 h.",
+            " changed the cluster settings: node certificates valid for 0.5 days.",
             await events.Content.ReadAsStringAsync(Ct),
             StringComparison.Ordinal
         );
