@@ -51,12 +51,13 @@ public sealed class PathPattern(IReadOnlyList<string> parts, string negations)
         var starEnd = 0;
         while (index < name.Length)
         {
+            var length = MatchCharacter(pattern.AsSpan(at), name[index]);
             if (at < pattern.Length && pattern[at] == '*')
             {
                 afterStar = ++at;
                 starEnd = index;
             }
-            else if (MatchCharacter(pattern.AsSpan(at), name[index]) is > 0 and var length)
+            else if (length > 0)
             {
                 at += length;
                 index++;

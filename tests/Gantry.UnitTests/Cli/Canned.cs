@@ -102,6 +102,13 @@ internal static class Canned
     public static StackChangeResponse Answer(params PlannedServiceChange[] services) =>
         new(services.Length == 0 ? null : Deployment, "1.7", new StackChangePlan("shop", 0, services, [], []), []);
 
+    public static StackChangeResponse WithWarnings(this StackChangeResponse response, params string[] warnings) =>
+        response with
+        {
+            Warnings = warnings,
+            WarningGroups = [.. warnings.Select(warning => new WarningGroup(WarningGroup.Status, [warning]))],
+        };
+
     public static PlannedServiceChange Change(PlannedChangeType kind, string name = "web") => new(name, kind, [], []);
 
     public static string ChangeEvent(Deployment deployment, int number)

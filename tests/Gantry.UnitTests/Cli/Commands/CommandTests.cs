@@ -221,10 +221,7 @@ public sealed class CommandTests
         await using var server = new ScriptedServer();
         server.Json(
             "POST /v1/stacks/shop/stop",
-            Canned.Answer() with
-            {
-                Warnings = ["Stack 'shop' is already stopped."],
-            },
+            Canned.Answer().WithWarnings("Stack 'shop' is already stopped."),
             ApiJsonContext.Default.StackChangeResponse
         );
 

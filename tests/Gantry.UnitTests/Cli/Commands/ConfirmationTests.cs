@@ -12,7 +12,7 @@ public sealed class ConfirmationTests
     public async Task The_question_before_a_removal_follows_the_plan_and_the_effects()
     {
         await using var server = new ScriptedServer();
-        var plan = Canned.Answer(Canned.Change(PlannedChangeType.Remove)) with { Warnings = ["web is down meanwhile"] };
+        var plan = Canned.Answer(Canned.Change(PlannedChangeType.Remove)).WithWarnings("web is down meanwhile");
         var review = ChangeReview.Destructive("shop", "Its volume stays.") with { Change = plan };
         server.Json("DELETE /v1/stacks/shop?dryRun=true", review, ApiJsonContext.Default.ChangeReview);
 
@@ -34,10 +34,7 @@ public sealed class ConfirmationTests
         await server.WriteComposeAsync();
         server.Json(
             $"{Put}?dryRun=true",
-            Canned.Answer(Canned.Change(PlannedChangeType.Replace)) with
-            {
-                Warnings = ["web is down meanwhile"],
-            },
+            Canned.Answer(Canned.Change(PlannedChangeType.Replace)).WithWarnings("web is down meanwhile"),
             ApiJsonContext.Default.StackChangeResponse
         );
 
@@ -56,18 +53,12 @@ public sealed class ConfirmationTests
     {
         await using var server = new ScriptedServer();
         await server.WriteComposeAsync();
-        var seen = Canned.Answer(Canned.Change(PlannedChangeType.Replace)) with
-        {
-            Warnings = ["web is down meanwhile"],
-        };
+        var seen = Canned.Answer(Canned.Change(PlannedChangeType.Replace)).WithWarnings("web is down meanwhile");
         server
             .Json($"{Put}?dryRun=true", seen, ApiJsonContext.Default.StackChangeResponse)
             .Json(
                 Put,
-                seen with
-                {
-                    Warnings = [.. seen.Warnings, "db is down too"],
-                },
+                seen.WithWarnings([.. seen.Warnings, "db is down too"]),
                 ApiJsonContext.Default.StackChangeResponse
             );
 
@@ -117,10 +108,9 @@ public sealed class ConfirmationTests
     {
         await using var server = new ScriptedServer();
         await server.WriteComposeAsync();
-        var seen = Canned.Answer(Canned.Change(PlannedChangeType.Replace)) with
-        {
-            Warnings = ["a.yaml:1:3: not so\n  1 | a: b\n    |    ^\e[2J"],
-        };
+        var seen = Canned
+            .Answer(Canned.Change(PlannedChangeType.Replace))
+            .WithWarnings("a.yaml:1:3: not so\n  1 | a: b\n    |    ^\e[2J");
         server
             .Json($"{Put}?dryRun=true", seen, ApiJsonContext.Default.StackChangeResponse)
             .Json(Put, seen, ApiJsonContext.Default.StackChangeResponse);

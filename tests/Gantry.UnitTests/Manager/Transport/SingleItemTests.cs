@@ -29,7 +29,7 @@ public sealed class SingleItemTests
     [Theory]
     [InlineData("/v1/volumes/nosuch", "No volume 'nosuch' found.")]
     [InlineData("/v1/networks/nosuch", "No network 'nosuch' found.")]
-    [InlineData("/v1/registries/nosuch", "No login for registry 'nosuch' found.")]
+    [InlineData("/v1/registries/nosuch", "There is no login for registry 'nosuch'.")]
     public async Task A_missing_object_returns_not_found(string path, string sentence)
     {
         await using var rig = await ApiRig.StartAsync();

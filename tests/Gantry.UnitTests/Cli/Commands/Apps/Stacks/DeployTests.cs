@@ -282,11 +282,8 @@ public sealed class DeployTests
         );
         server.Json(
             DryRun,
-            new StackChangeResponse(
-                null,
-                "1.7",
-                plan,
-                ["web has one replica and a volume: it is down while it is replaced"]
+            new StackChangeResponse(null, "1.7", plan, []).WithWarnings(
+                "web has one replica and a volume: it is down while it is replaced"
             ),
             ApiJsonContext.Default.StackChangeResponse
         );
