@@ -34,6 +34,7 @@ internal sealed class VolumeArchiver(
     /// <inheritdoc cref="NodeCommand.SendVolumes"/>
     public async Task SendAsync(NodeCommand.SendVolumes command, Stream stream, CancellationToken ct)
     {
+        await volumes.Transfers.WaitUntilIdleAsync(command.Names, ct);
         var problem = await volumes.Transfers.TryRunAsync(command.Names, async () =>
         {
             var found = await Task.WhenAll(command.Names.Select(name => engine.Volumes.InspectAsync(name, ct)));
@@ -76,6 +77,7 @@ internal sealed class VolumeArchiver(
     )
     {
         List<string?> notes = [];
+        await volumes.Transfers.WaitUntilIdleAsync([spec.Name], ct);
         var problem = await volumes.Transfers.TryRunAsync(spec.Name, async () =>
         {
             await volumes.ThrowIfUsedAsync(spec.Name, allowsTasks: isForced, ct);

@@ -7,7 +7,14 @@ namespace Gantry.Worker.Volumes;
 /// <summary>Lets one backup, restore or move at a time work on each volume of this node.</summary>
 internal sealed class VolumeTransferLock
 {
-    private readonly ConcurrentDictionary<string, bool> _busy = new();
+    private readonly ConcurrentDictionary<string, Task> _busy = new();
+
+    /// <summary>For a user's command, which must not fail because a scheduled backup happens to run.</summary>
+    public async Task WaitUntilIdleAsync(IReadOnlyList<string> volumes, CancellationToken ct)
+    {
+        while (volumes.Select(volume => _busy.GetValueOrDefault(volume)).OfType<Task>().FirstOrDefault() is { } running)
+            await running.WaitAsync(ct);
+    }
 
     /// <returns>Why the work failed or did not start, for display; null if it succeeded.</returns>
     public Task<string?> TryRunAsync(string volume, Func<Task> work) => TryRunAsync([volume], work);
@@ -43,7 +50,8 @@ internal sealed class VolumeTransferLock
     /// <inheritdoc cref="RunIfIdleAsync(string, Func{Task})"/>
     public async Task<bool> RunIfIdleAsync(IReadOnlyList<string> volumes, Func<Task> work)
     {
-        var locked = volumes.TakeWhile(volume => _busy.TryAdd(volume, true)).ToList();
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var locked = volumes.TakeWhile(volume => _busy.TryAdd(volume, ended.Task)).ToList();
         try
         {
             if (locked.Count < volumes.Count)
@@ -55,6 +63,7 @@ internal sealed class VolumeTransferLock
         {
             foreach (var volume in locked)
                 _busy.TryRemove(volume, out _);
+            ended.SetResult();
         }
     }
 }

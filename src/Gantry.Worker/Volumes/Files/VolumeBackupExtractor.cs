@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Gantry.Host.Files;
+using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 
 namespace Gantry.Worker.Volumes.Files;
@@ -15,7 +16,8 @@ internal static class VolumeBackupExtractor
     public static async Task RunAsync(Stream backup, string folder, CancellationToken ct)
     {
         var disk = new DriveInfo(Directory.CreateDirectory(folder).FullName);
-        var room = Math.Max(0, DiskBudget.Deploy.GetRoom(disk));
+        var free = disk.AvailableFreeSpace;
+        var reserve = DiskBudget.Deploy.GetReserve(disk.TotalSize);
         var pipe = new Pipe(BlockingStream.PipeOptions);
         var extracting = ReadPipeAsync(pipe.Reader, folder, ct);
         try
@@ -26,8 +28,9 @@ internal static class VolumeBackupExtractor
         catch (IOException ex) when (DiskBudget.Deploy.GetRoom(disk) < MinRoomBytes)
         {
             throw new InvalidDataException(
-                $"The backup needs more disk space: there is room for only {room >> 20} MiB, because the data that it replaces is kept. "
-                    + "Free some, for example by deleting that data or its copies, or use another node.",
+                $"The backup needs more disk space: there is room for only {ByteSizeFormatter.Format(Math.Max(0, free - reserve))}. "
+                    + $"The disk has {ByteSizeFormatter.Format(free)} free, of which {ByteSizeFormatter.Format(reserve)} stay in reserve, and the replaced data is kept. "
+                    + DiskBudgetExtensions.DeployAdvice,
                 ex
             );
         }
