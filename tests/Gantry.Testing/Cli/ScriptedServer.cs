@@ -115,7 +115,7 @@ internal sealed class ScriptedServer : IAsyncDisposable
     {
         // Each deploy begins with this call. Unless a test scripts it, the stack is new.
         if (call.EndsWith("/inputs?trees=true", StringComparison.Ordinal) && !_answers.ContainsKey(call))
-            Json(call, """{"variables":{},"builds":[],"architectures":[]}""");
+            Json(call, """{"variables":{},"builds":[],"architectures":[],"usesIgnoredOverride":null}""");
 
         if (!_answers.TryGetValue(call, out var queue))
         {

@@ -99,7 +99,6 @@ public sealed class StoreFixtureTests : IDisposable
                 System.IO.Path.GetDirectoryName(here) ?? "",
                 "..",
                 "..",
-                "..",
                 "Fixtures",
                 "store",
                 version
