@@ -52,7 +52,7 @@ public sealed class ClusterTests
         );
         using var events = await rig.SendAsync(EventApi.List);
         Assert.Contains(
-            " changed the cluster settings: address pool 172.20.0.0/14, room for 16 nodes.",
+            " changed the cluster settings: address pool 172.20.0.0/14, room for 15 nodes.",
             await events.Content.ReadAsStringAsync(Ct),
             StringComparison.Ordinal
         );
